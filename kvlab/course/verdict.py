@@ -175,6 +175,11 @@ class Checkpoint(msgspec.Struct, frozen=True):
     """The text may already have work on the next milestone."""
     format: Literal[1] = 1
 
+    @property
+    def passing_text(self) -> str:
+        """Return the text to compare with, or "" if it may already have the current mistake."""
+        return "" if self.has_later_work else self.text
+
     @classmethod
     def from_json(cls, stored: bytes | str) -> Checkpoint:
         """Return an empty one if this is damaged, or from a newer kvlab."""

@@ -19,13 +19,14 @@ def milestone_view(verdict: PieceVerdict, text: str) -> dict[str, Any]:
     squares = [{"rule": one.rule, "outcome": one.outcome.value} for one in milestone_text.required(verdict)]
     if is_next:
         squares[verdict.reached]["outcome"] = CheckOutcome.TO_DO.value
+    marks_lines = checkpoint.passing_text and not (verdict.passed or is_next)
     milestone = {
         "reached": verdict.reached,
         "isNext": is_next,
         "soFar": milestone_text.so_far(verdict.first or optional),
         "measurement": msgspec.to_builtins(optional and optional.measurement),
         "checkpoint": msgspec.json.encode(checkpoint).decode(),
-        "changed": [] if verdict.passed or is_next else changed_lines(checkpoint.text, text),
+        "changed": changed_lines(checkpoint.text, text) if marks_lines else [],
     }
     return {"milestone": milestone, "checks": squares, "said": _said(verdict)}
 

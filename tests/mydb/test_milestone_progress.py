@@ -86,6 +86,8 @@ def test_file_from_elsewhere_gets_the_same_report_each_time_and_a_starter_its_ta
     first = check(SLIP, Checkpoint())
     assert screen(first) == screen(check(SLIP, first.checkpoint)) == screen(check(SLIP, None))
     assert screen(first)[0].endswith("fails")
+    edited = f"{SLIP}MORE = 1\n"
+    assert milestone_view(check(edited, first.checkpoint), edited)["milestone"]["changed"] == []
     assert not check(mydb(5).starter_text, Checkpoint(), mydb(5)).is_begun
 
 
@@ -148,6 +150,12 @@ def test_check_keeps_the_checkpoint_and_reset_forgets_it(mine):
 
 
 @pytest.mark.processes
+def test_cache_that_cannot_be_written_stops_nothing(mine):
+    (mine.folder / checkpoints.CACHE).touch()
+    assert [CliRunner().invoke(main, [verb, "mydb-6"]).exit_code for verb in ("check", "reset")] == [1, 0]
+
+
+@pytest.mark.processes
 def test_json_lists_the_milestones_in_order_and_the_checks_as_before(mine):
     mine.piece(OF).write_text(after(2))
     found = json.loads(kvlab("check mydb-6 --json"))
@@ -170,3 +178,13 @@ def test_tips_that_were_seen_of_a_check_stay_seen_in_its_milestones(mine):
     mine.note(OF.key, "hint", f"{first.check}=1")
     mine.note_hints(OF.key, 2, first)
     assert [mine.hints_seen(OF.key, one) for one in (first, of_another_check, fifth)] == [2, 0, 1]
+
+
+@pytest.mark.processes
+def test_hint_shows_the_inherited_tips_before_it_opens_another(mine):
+    mine.note(OF.key, "hint", f"{OF.project.milestones[0].check}=1")
+    first, second = kvlab("hint mydb-6"), kvlab("hint mydb-6")
+    assert [("Tip 1 of" in one, "Tip 2 of" in one) for one in (first, second)] == [
+        (True, False),
+        (False, True),
+    ]

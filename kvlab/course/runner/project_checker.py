@@ -50,7 +50,7 @@ def grade_project(
     with pinned(filter(Path.is_file, [piece])), watched:
         try:
             restrictions.check_imports(of, piece)
-            passing = checkpoint.text if checkpoint else ""
+            passing = checkpoint.passing_text if checkpoint else ""
             task = of.project if isinstance(of.project, Task) and not only else None
             if task is None:
                 results = _climb(of, piece, seed, only, whole, earlier, passing)
