@@ -30,6 +30,8 @@ IN_STORE = [
         {"if peer in owed:": "if peer in owed and all(map(self.alive, owed)):"},
     ),
     ("counts_on_after_a_handoff", {DELETE: f"{DELETE}; self.disk.pop(('count', key), 0)"}),
+    ("stays_honest_between_tries", {"each(servers, ": "each([*filter(self.alive, servers)], "}),
+    ("stays_honest_between_tries", {"each(servers, ": "each(self.living(key, need), "}),
 ]
 IN_A_TABLE = [
     ("writes_to_stand_ins", ONE_STAND_IN),

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from kvlab.course.mydb.check_thresholds import COPY_MS, SLOW_MS
+from kvlab.course.mydb.check_thresholds import COPY_MS, NOTICE_S, SLOW_MS
 from kvlab.course.mydb.checks.gossip import expect_refused_write
 from kvlab.course.mydb.checks.hints import (
     HANDOFF_MS,
@@ -14,8 +14,9 @@ from kvlab.course.mydb.checks.hints import (
     leave_hints,
 )
 from kvlab.course.mydb.checks.quorum import TURNS, goes_on_with_a_dead_replica, in_turn
-from kvlab.course.mydb.harness import CART, EMPTY, Harness, Run, rule_forbids, side_condition
+from kvlab.course.mydb.harness import CART, EMPTY, HOPS_MS, Harness, Run, rule_forbids, side_condition
 from kvlab.course.mydb.hint_search import HintPlace
+from kvlab.course.mydb.task import TIMEOUT_MS
 from kvlab.errors import listed
 from kvlab.explain import violation as v
 
@@ -141,6 +142,21 @@ def asks_further_servers(harness: Harness) -> None:
 def reads_after_sudden_deaths(harness: Harness) -> None:
     for turn in TURNS:
         _read_from_a_slow_replica(harness, turn, deaths_are_known=False)
+
+
+@rule_forbids(v.WrongOutcome)
+def stays_honest_between_tries(harness: Harness) -> None:
+    """A write takes several timeouts. In one of these runs, gossip changes its mind during the first one."""
+    for pause_ms in (0, TIMEOUT_MS):
+        with harness.cluster() as run:
+            via = run.places()[0]
+            run.say(f"{via} is cut off. Ann writes there again and again, until it knows that it's alone.")
+            run.do(f"partition {via} | others")
+            run.wait(HOPS_MS + pause_ms)
+            for count in range(2, 2 + 1000 * NOTICE_S // TIMEOUT_MS):
+                run.expect_honest_put(f"{count} eggs", via, copies=2)
+                if not run.keeps(via, f"{count} eggs"):
+                    break  # it refuses at once now
 
 
 def _read_from_a_slow_replica(harness: Harness, turn: int, *, deaths_are_known: bool) -> None:
