@@ -595,10 +595,13 @@ def test_page_shows_one_milestone_at_a_time_and_says_when_one_breaks(tmp_path, m
             pilot,
             app,
             f"Milestone: {of.project.milestones[1].rule[:20]}",
-            "Checked again: milestone 2 of 9 fails",
+            "Checked: milestone 2 of 9 fails",
         )
         mine.piece(of).write_text(solution_text(1, 2))
         await shows(pilot, app, "Next: A full server")
+        await pilot.press("t")
+        mine.piece(of).write_text(solution_text(1))
+        await shows(pilot, app, "Checked: 9 milestones and all")
 
     book(build, 1, "exercise")
 

@@ -45,12 +45,41 @@ class MydbPage(ProjectPage):
         self._letter = markdown.blocks_of(of.letter, of.checks.parent)
         self._bad_day = CallPage(self._watch_bad_day, label="watch")
         self._run = CallPage(self._run_mine)
-        self._tips: HintsPage | None = None
         self.keys |= {"t": ("task", self._show_task), "d": ("bad day", self._watch_bad_day)}
         try:
             starting_file.begin(mine, of)
         except (UserError, OSError) as error:
             self._trouble = str(error)
+
+    # -- while the tips or the task cover this page ------------------------------------------------
+
+    def _is_covered(self) -> bool:
+        return self in self._context.stack[:-1]
+
+    def _begin_check(self, *, whole: bool = False) -> None:
+        super()._begin_check(whole=whole)
+        if self._is_covered():
+            self._context.say("Checking your file ...")
+
+    def poll(self) -> None:
+        super().poll()
+        self._close_tips_of([result.milestone for result in self._done if result.passed])
+
+    def _say_verdict(self) -> None:
+        if (verdict := self._verdict) is None or not verdict.milestones:
+            self._context.say("No check could run on your file. Esc shows why.")
+            return
+        state = milestone_text.all_passed(verdict) if verdict.passed else milestone_text.position(verdict)
+        self._context.say(f"Checked: {state}. Esc shows more.")
+        self._close_tips_of([one.name for one in verdict.milestones if one.passed])
+
+    def _close_tips_of(self, passed: list[str]) -> None:
+        """Other tips stay open, because some editors save while you type."""
+        page = self._context.page
+        is_done = isinstance(page, HintsPage) and page.milestone and page.milestone.name in passed
+        if is_done and self._is_covered():
+            self._context.pop()
+            self._context.say("")
 
     # -- what you see ------------------------------------------------------------------------------
 
@@ -74,18 +103,8 @@ class MydbPage(ProjectPage):
         if not self._shows_task():  # you may be in the middle of reading it
             self.viewport.scroll(0)  # so Enter offers the bad day again
             super()._show_new_verdict()
-        if self._context.page is self._tips and self._verdict is not None:
-            self._update_tips(self._tips, self._verdict)
-
-    def _update_tips(self, tips: HintsPage, verdict: PieceVerdict) -> None:
-        """The tips hide this page. They stay until the milestone changes, because editors save often."""
-        if not verdict.milestones:
-            self._context.say("No check could run on your file. Esc shows why.")
-        elif verdict.passed or milestone_text.current_milestone(verdict) != tips.milestone:
-            self._context.pop()
-            self._context.say("")
-        else:
-            self._context.say(f"Checked again: {milestone_text.position(verdict)}. Esc shows more.")
+        if self._is_covered():
+            self._say_verdict()
 
     def _opening(self) -> Iterator[Block]:
         title, *_ = self._letter
@@ -217,10 +236,7 @@ class MydbPage(ProjectPage):
         if self._verdict is None or (self._checking and self._verdict.current is None):
             raise UserError("Your file is being checked. Try again in a moment")
         milestone = self._now_checking() or milestone_to_help_with(self._verdict)
-        self._tips = HintsPage(
-            self._context, self._mine, self._of, self._task.tips(milestone.name), milestone
-        )
-        return self._tips
+        return HintsPage(self._context, self._mine, self._of, self._task.tips(milestone.name), milestone)
 
     def _watch_failure(self) -> None:
         if self._verdict is not None and self._verdict.passed and not self._checking:
