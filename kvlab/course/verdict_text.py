@@ -169,6 +169,7 @@ def _states(verdict: PieceVerdict, check: Check, again: str, *, has_prints: bool
         yield f"{state} (your prints are above)"
     elif verdict.milestones:
         yield f"{milestone_text.progress_bar(verdict)} {state}"
+        yield f"{milestone_text.progress_bar(verdict)} {state.removeprefix('milestone ')}"
     elif verdict.stopped_early and again:
         yield f"{state} (--all tries the rest)"
     yield state
