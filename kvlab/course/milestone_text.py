@@ -61,11 +61,12 @@ def above_a_report(verdict: PieceVerdict) -> str:
 
 
 def so_far(result: Check | None) -> str:
-    """Say in one sentence what the file does in a milestone that it doesn't pass."""
+    """Say what the file does in a milestone that it doesn't pass."""
     if result is None or result.failure is None:
         return ""
     if (found := result.failure.counterexample) is not None:
-        return f"So far: {found.headline}"
+        situation = found.story and f" The situation: {found.story}"  # it may differ from the example
+        return f"So far: {found.headline}{situation}"
     return f"To do: {result.failure.got}." if result.outcome is CheckOutcome.TO_DO else result.failure.got
 
 

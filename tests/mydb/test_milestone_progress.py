@@ -62,6 +62,7 @@ def test_new_milestone_shows_its_task_until_the_code_changes(check):
     assert top.endswith(f"[####{'.' * (len(NAMES) - 4)}] milestone 5 of {len(NAMES)} is next")
     assert rows[:3] == [f"ok  {RULES[3]}", "", f"Next: {RULES[4]}"]
     assert all(words in " ".join(rows) for words in ("then eggs at n4", "`context`", "So far: A customer"))
+    assert "The situation: Ann" in " ".join(rows)
     assert verdict.checkpoint == at(4)
     assert screen(check(f"{after(3)}# a comment\n", at(4))) == [top, *rows]
 
