@@ -87,6 +87,8 @@ def test_tips_lead_from_plain_clocks_to_the_end_without_a_new_design(edits, mile
         ({"for node in answers:": "for node in []:"}, "repairs_both_copies"),
         ({"joined(a, b) == a": "joined(a, b) == a and a.keys() == b.keys()"}, "replaces_her_own_write"),
         ({"], context": "], None"}, "replaces_what_was_read"),
+        ({"_, clock in versions": "_, clock in [*answers.values()][0]"}, "replaces_what_was_read"),
+        ({"_, clock in versions": "_, clock in [*answers.values()][1]"}, "replaces_what_was_read"),
         ({"joined(context, clock)": "clock"}, "resolves_siblings"),
         ({"joined(a, b) == a": "a == b or sum(a.values()) > sum(b.values())"}, "keeps_an_unseen_write"),
         (

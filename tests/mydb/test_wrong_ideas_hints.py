@@ -83,6 +83,19 @@ def test_file_with_hints_in_store_may_leave_them_on_its_disk(tmp_path):
     assert first_failure(8, text, tmp_path) is None
 
 
+def test_either_server_may_stand_in_with_its_table(tmp_path):
+    text = replaced(paper_text(8), {"spare.pop(0)": "spare.pop()"})
+    (check,) = checks_of(8, text, tmp_path, ["uses_stand_ins"])
+    assert check.passed
+
+
+def test_wrong_value_in_the_store_of_a_stand_in_fails_although_its_disk_is_right(tmp_path):
+    edits = {
+        "= tuple(siblings.values())": "= tuple(siblings.values()) if self.me in self.replicas(key) else 'x'"
+    }
+    assert first_failure(8, replaced(solution_text(8), edits), tmp_path) == "writes_to_stand_ins"
+
+
 def test_request_in_the_memory_of_its_coordinator_is_no_second_copy(tmp_path):
     need = "1 if self.me not in self.replicas(key) else W"
     edits = {"await self.ask(W, self.keep": f"self.last = key, value; await self.ask({need}, self.keep"}
