@@ -35,6 +35,13 @@ def test_diff_has_only_what_differs_and_enough_lines_to_find_it():
     ]
 
 
+def test_last_tip_says_where_its_other_functions_come_from():
+    words = task(8).tips("stays_honest_between_tries")[-1].text.partition("\n")[0]
+    assert words.endswith(
+        "`suppress` is from Python's `contextlib`. We wrote `walk` and `alive` in an earlier step."
+    )
+
+
 def fuzzer_lines(text):
     found = re.findall(r"(promises|survives) = (\[.*?\])", text, re.DOTALL)
     return {name: ast.literal_eval(words) for name, words in found}

@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import ast
+import re
 from collections.abc import Collection
 from difflib import SequenceMatcher
 from functools import cache
+
+from kvlab.errors import listed
 
 CONTEXT_MAX = 3
 """The most unchanged lines in a row that a diff shows."""
@@ -50,6 +53,21 @@ def changes(before: str, after: str) -> str:
         if any(row.startswith(("+", "-")) for row in marked):
             rows += ["", *marked] if len(marked) > 1 else marked
     return "\n".join(rows).strip("\n")
+
+
+def about_other_names(code: str, excerpt: str) -> list[str]:
+    """Say where the functions come from that an excerpt calls, but doesn't show."""
+    called = set(re.findall(r"(?:self\.|(?<![\w.]))(\w+)\(", excerpt))
+    missing = called - set(re.findall(r"(?:def|import) (\w+)", excerpt))
+    sentences, ours = [], []
+    for name, part in _parts(code).items():
+        if name in missing and isinstance(part, ast.ImportFrom):
+            sentences.append(f"`{name}` is from Python's `{part.module}`.")
+        elif name in missing:
+            ours.append(f"`{name}`")
+    if ours:
+        sentences.append(f"We wrote {listed(ours)} in an earlier step.")
+    return sentences
 
 
 def _lines_of(code: str, part: ast.stmt | None) -> list[str]:

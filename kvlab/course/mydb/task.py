@@ -12,7 +12,7 @@ import msgspec
 
 from kvlab.course.chapters import ExerciseHint
 from kvlab.course.mydb import check_thresholds
-from kvlab.course.mydb.excerpts import changes, class_list, definitions
+from kvlab.course.mydb.excerpts import about_other_names, changes, class_list, definitions
 from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.projects.project import MYDB, MYDB_STEPS, CheckKind, CheckSpec, Project, Promise
 from kvlab.design.examples import AFTER_CHAPTER, example
@@ -124,12 +124,13 @@ class Task(Project, frozen=True, kw_only=True):
         done = self.milestones.index(milestone)
         before, after = solution_text(self.step, done), solution_text(self.step, done + 1)
         if milestone.lines:
-            words = "Our file passes this milestone with lines that it already has. Your names may differ."
-            return f"{words}\n\n```python\n{definitions(after, milestone.lines)}\n```"
-        words = (
-            "For this milestone, we add the lines with `+`, and remove those with `-`. Your names may differ."
-        )
-        return f"{words}\n\n```diff\n{changes(before, after)}\n```"
+            words = "Our file passes this milestone with lines that it already has."
+            language, code = "python", definitions(after, milestone.lines)
+        else:
+            words = "For this milestone, we add the lines with `+`, and remove those with `-`."
+            language, code = "diff", changes(before, after)
+        sentences = [words, "Your names may differ.", *about_other_names(after, code)]
+        return f"{' '.join(sentences)}\n\n```{language}\n{code}\n```"
 
 
 @cache
@@ -182,4 +183,4 @@ def _about_fuzzer_lines(starter: str, ours: str) -> str:
         return ""
     lines = " and ".join(f"`{name} = {json.dumps(words)}`" for name, words in after.items() if words)
     gone = "".join(f", with no `{name}` line" for name, words in after.items() if not words)
-    return f"For `kvlab fuzz`, your class now needs {lines}{gone}. The checks ignore these lines."
+    return f"If you want to use `kvlab fuzz`, give your class {lines}{gone}. The checks ignore these lines."
