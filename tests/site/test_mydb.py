@@ -7,6 +7,7 @@ from playwright.sync_api import expect
 
 from kvlab.course import workspace_zip
 from kvlab.course.exercise_interface import mydb
+from kvlab.course.mydb.solutions import solution_text
 from tests.site.exercise_page import (
     PATIENCE_MS,
     button,
@@ -84,6 +85,23 @@ def test_reader_watches_the_bad_day_and_gets_tips_for_the_milestone_that_fails(p
     page.reload()
     expect(page.locator(".kv-current")).to_contain_text("Milestone 4 of 9")
     expect(page.locator(".kv-check-ok")).to_have_count(0)  # this text hasn't passed them
+
+
+def test_slow_milestone_has_its_task_and_tips_during_the_check_and_after_stop(page):
+    open_step(page, 1)
+    write(
+        page,
+        solution_text(1, 1).replace(
+            "return self.store[key]", "return self.store[key] if key in self.store else 10**10**10"
+        ),
+    )
+    button(page, "Check").click(timeout=PATIENCE_MS)
+    expect(page.locator(".kv-now-checking")).to_contain_text("Milestone 2 of 9", timeout=PATIENCE_MS)
+    button(page, "Tip").click()
+    button(page, "Stop").click()
+    says(page, "You stopped it.")
+    expect(page.locator(".kv-hints")).to_contain_text("A missing cart is no error")
+    expect(page.locator(".kv-current")).to_contain_text("Milestone 2 of 9")
 
 
 @pytest.mark.usefixtures("without_python")

@@ -15,8 +15,8 @@ export function drawMilestone({ label, html }) {
 export function drawNext(milestone, { soFar, measurement }, lastPassed) {
   const card = drawMilestone(milestone);
   if (lastPassed) card.prepend(element("p", "kv-reached", `✓ ${lastPassed.replaceAll("`", "")}`));
-  card.append(element("p", "kv-so-far", soFar.replaceAll("`", "")));
   if (measurement) card.append(drawMeasurement(measurement));
+  else card.append(element("p", "kv-so-far", soFar.replaceAll("`", "")));
   return card;
 }
 

@@ -58,6 +58,7 @@ export class MydbExercise extends DesignExercise {
     super.layOut();
     this.$(".kv-editor").before(element("p", "kv-origin"));
     this.$(".kv-extras").before(element("div", "kv-measured"));
+    this.$(".kv-room").after(element("div", "kv-now-checking"));
     this.$(".kv-squares").ariaLabel = "Milestones";
     this.addLinksToParts();
   }
@@ -270,7 +271,7 @@ export class MydbExercise extends DesignExercise {
     super.clearResults();
     this.badDayRun = this.dayShown = null;
     this.changedLines.show([]);
-    for (const part of [".kv-bad-day", ".kv-measured"]) this.$(part).replaceChildren();
+    for (const part of [".kv-bad-day", ".kv-measured", ".kv-now-checking"]) this.$(part).replaceChildren();
   }
 
   forgetResults() {
@@ -285,12 +286,23 @@ export class MydbExercise extends DesignExercise {
     super.showCheck(milestone);
     if (milestone.measurement) this.showMeasurements();
     const [count, total] = [this.checks.length, this.about.rules.length];
-    if (this.about.milestones[count - 1] === this.failing) this.showTipsOf(undefined);
+    this.showNowChecking(count);
     const soFar = `${Math.min(count, total)} of ${total} milestones pass so far.`;
     const isFuzzer = this.about.milestones[count]?.isFuzzer;
     this.say(
       isFuzzer ? `${soFar} Now the fuzzer attacks your file, which takes longer …` : `Checking … ${soFar}`,
     );
+  }
+
+  /** A new milestone can take long, so its task and tips come first. The earlier ones would only flicker by. */
+  showNowChecking(index) {
+    const milestone = this.about.milestones[index];
+    const reached = JSON.parse(this.checkpoint || "{}").passed?.length ?? 0;
+    if (!milestone || index < reached) return;
+    this.showMilestone(milestone);
+    this.showTipsOf(milestone);
+    this.$(".kv-now-checking").replaceChildren(drawMilestone(milestone));
+    this.foldTask();
   }
 
   /** Several milestones may measure the same thing. The last one has the hardest situation. */
@@ -303,6 +315,7 @@ export class MydbExercise extends DesignExercise {
   }
 
   showVerdict(verdict, text) {
+    this.$(".kv-now-checking").replaceChildren();
     const isFirstPass = verdict.passed && !isDone(this.chapter, "build");
     if (verdict.passed && !ownFile(this.number)) this.keepText(); // the copy has passed as it is
     if (verdict.milestone) this.followMilestone(verdict.milestone, text);
@@ -330,8 +343,7 @@ export class MydbExercise extends DesignExercise {
 
   /** The tips belong to the first milestone that fails, so that must be known. */
   async nextTip() {
-    if (this.checking) return;
-    if (!this.failing) await this.check();
+    if (!this.failing && !this.checking) await this.check();
     if (this.failing) super.nextTip();
   }
 
