@@ -14,6 +14,8 @@ from kvlab.lab.book import markdown
 from kvlab.lab.book.blocks import Block, Group, Prose, said
 
 PASSED, FAILED, NEXT, LATER = ("✓", "green"), ("✗", "red"), ("●", "bold"), ("○", "dim")
+SPACED_MAX = 24
+"""The most signs that fit into 80 columns with gaps, next to their words."""
 
 
 def signs(verdict: PieceVerdict) -> list[tuple[str, str]]:
@@ -24,7 +26,8 @@ def signs(verdict: PieceVerdict) -> list[tuple[str, str]]:
 
 
 def sign_row(marks: Sequence[tuple[str, str]], words: tuple[str, str]) -> Block:
-    return Prose(Text.assemble(Text(" ").join(Text.assemble(mark) for mark in marks), "   ", words))
+    gap = Text(" " if len(marks) <= SPACED_MAX else "")
+    return Prose(Text.assemble(gap.join(Text.assemble(mark) for mark in marks), "   ", words))
 
 
 def rule_list(verdict: PieceVerdict) -> Block:
