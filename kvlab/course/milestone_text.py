@@ -65,7 +65,8 @@ def so_far(result: Check | None) -> str:
     if result is None or result.failure is None:
         return ""
     if (found := result.failure.counterexample) is not None:
-        situation = found.story and f" The situation: {found.story}"  # it may differ from the example
+        period = "" if found.headline.endswith((".", "?")) else "."
+        situation = found.story and f"{period} The situation: {found.story}"  # it may differ from the example
         return f"So far: {found.headline}{situation}"
     return f"To do: {result.failure.got}." if result.outcome is CheckOutcome.TO_DO else result.failure.got
 

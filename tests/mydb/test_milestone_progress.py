@@ -107,6 +107,11 @@ def test_page_marks_the_lines_since_the_checkpoint_and_no_square_fails_before_it
     assert [view["checks"][2]["outcome"] for view in (begun, new)] == ["failed", "to do"]
 
 
+def test_crash_ends_its_sentence_before_the_situation(check):
+    verdict = check(solution_text(1, 1), None, mydb(1))
+    assert "KeyError: 'cart:42'. The situation: Ann" in milestone_text.so_far(verdict.first)
+
+
 def test_line_is_the_less_familiar_the_later_it_was_written():
     old = "def f():\n    a = 1\n"
     passing = f"{old}    b = 2\n"
