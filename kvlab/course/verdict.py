@@ -111,6 +111,15 @@ class Measurement(msgspec.Struct, frozen=True):
     """Our solution's number, with its label. It's only there to compare, so the goal doesn't apply to it."""
 
 
+class Hotspot(msgspec.Struct, frozen=True):
+    """The function of a design that takes the most steps."""
+
+    function: str
+    calls: int
+    steps: int
+    """Its calls and the turns of its own loops, estimated from samples."""
+
+
 class Check(msgspec.Struct, frozen=True):
     """One check and its result."""
 

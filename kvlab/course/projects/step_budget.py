@@ -1,7 +1,7 @@
 """Count the steps of the reader's code, and end it when a check has used up its share.
 
-A limit in seconds would give a slow or busy machine another grade. So the file is compiled with a call of
-the Meter in each loop, function and await. That number is the same on every machine and every Python.
+A limit in seconds would give a slow or busy machine another grade. So the file is compiled with a
+counter in each loop, function and await. That number is the same on every machine and every Python.
 
 Deviation: one long call into Python itself, such as sum(range(10**12)), is one step.
 """
@@ -9,14 +9,18 @@ Deviation: one long call into Python itself, such as sum(range(10**12)), is one 
 from __future__ import annotations
 
 import ast
-from collections.abc import Callable, Iterator
+import sys
+from collections import Counter, defaultdict
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from functools import lru_cache
+from itertools import chain, compress, cycle
 from pathlib import Path
 from types import CodeType, ModuleType
 
 from kvlab.config import ClusterConfig
 from kvlab.course.projects.project import STRETCHES, WAIT_STEPS
+from kvlab.course.verdict import Hotspot
 from kvlab.design.disk.serialize import MODULE
 from kvlab.design.node_host import NodeHost
 from kvlab.design.stdlib_shims import builtins_for, parsed
@@ -24,23 +28,39 @@ from kvlab.design.tasks import Tasks, line_in
 from kvlab.messages import Frame, NodeId
 from kvlab.usercode.load_file import PieceFailed, execute
 
-_STEP, _WAIT = "__kvlab_step__", "__kvlab_wait__"
+_TICKS, _STEP, _LOOP = "__kvlab_ticks__", "__kvlab_step__", "__kvlab_loop__"
+_WAIT, _CALLS = "__kvlab_wait__", "__kvlab_calls__"
 
+BATCH_MAX = 997
+"""The most steps that are counted at once. It's a prime, so a loop doesn't end each batch in one place."""
 PULSE_WAITS = 500
-"""The awaits and messages between two pulses."""
+"""The awaits, messages and batches between two pulses."""
+HOT_STEPS = 100
+"""The steps of one function for each await or message, above which it's a hotspot."""
 
 
 class Meter:
-    """The steps that the running check has left."""
+    """The steps that the running check has left.
+
+    A step takes one item from `ticks`, which runs no Python code. Only after each batch does the chain ask
+    the Meter itself for an item. So a limit may be noticed one batch late, but never early.
+    """
 
     def __init__(self) -> None:
-        self.begin("", 0)
-        self._waits = 0
+        self._batch: list[bool] = []
+        in_turns: list[Iterable[bool]] = [self._batch, self]
+        self.ticks = chain.from_iterable(cycle(in_turns))
+        self.calls: defaultdict[str, int] = defaultdict(int)
+        self._steps_by_code: Counter[str] = Counter()
+        self._waits = self._beats = 0
         self._pulse: Callable[[], object] = lambda: None
+        self.begin("", 0)
 
     def begin(self, file: str, steps: int) -> None:
         self._file, self._steps, self.left = file, steps, steps
         self._stretch = steps // STRETCHES
+        self._batch_size = max(1, min(BATCH_MAX, self._stretch // 100))
+        self._batch.clear()
         self._ends_at = steps - self._stretch
         self.error: PieceFailed | None = None
         """Names the line at which the steps ran out. The reader's code may have caught it."""
@@ -71,11 +91,17 @@ class Meter:
         try:
             yield
         finally:
-            vars(self).update(before)
+            vars(self).update(before, _waits=self._waits)
+            self._batch.clear()
 
-    def step(self) -> bool:
-        """Count a call, or a turn of a loop. Raises PieceFailed."""
-        self.left -= 1
+    def __iter__(self) -> Iterator[bool]:
+        return self
+
+    def __next__(self) -> bool:
+        """Count the batch that has ended, and let the chain go on with a new one. Raises PieceFailed."""
+        self.left -= len(self._batch)
+        self._steps_by_code[sys._getframe(1).f_code.co_qualname] += len(self._batch)
+        self._batch.clear()
         if self.left < self._ends_at:
             said = f"{self._stretch:,} steps without an `await`. Is it an endless loop?"
             if self.left < 0:
@@ -84,17 +110,42 @@ class Meter:
             error = PieceFailed(self._file, line_in(self._file), said)
             self.error = self.error or error
             raise error
-        return True
+        self._beat()
+        self._batch[:] = [True] * self._batch_size
+        raise StopIteration
 
     def wait(self) -> bool:
         """Count an `await` or a message."""
         self.left -= WAIT_STEPS
         self._waits += 1
-        if self._waits % PULSE_WAITS == 0:
-            self._pulse()
+        self._beat()
+        if self.left < 0:
+            self._batch.clear()  # so the next step raises
         if self.error is None:
-            self._ends_at = max(0, self.left - self._stretch)
+            self._ends_at = max(0, self.left - self._stretch - self._batch_size)
         return True
+
+    def _beat(self) -> None:
+        self._beats += 1
+        if self._beats % PULSE_WAITS == 0:
+            self._pulse()
+
+    def reset_profile(self) -> None:
+        self.calls.clear()
+        self._steps_by_code.clear()
+        self._waits = 0
+
+    def hotspot(self) -> Hotspot | None:
+        """Return the function with the most steps since `reset_profile`, if it has very many."""
+        by_function: Counter[str] = Counter()
+        for qualified, steps in self._steps_by_code.items():
+            # A comprehension or a lambda counts for the function around it.
+            if names := [name for name in qualified.split(".") if name in self.calls]:
+                by_function[names[-1]] += steps
+        for name, steps in by_function.most_common(1):
+            if steps > HOT_STEPS * self._waits:
+                return Hotspot(name, self.calls[name], steps)
+        return None
 
 
 METER = Meter()
@@ -119,7 +170,14 @@ class CountedHost(NodeHost):
 
 def run_counted(path: Path, tasks: Tasks | None = None) -> ModuleType:
     """Run a node's file. Raises PieceError."""
-    return execute(path, MODULE, builtins_for(tasks) | {_STEP: METER.step, _WAIT: METER.wait}, _compiled)
+    counters = {
+        _TICKS: METER.ticks,
+        _STEP: METER.ticks.__next__,
+        _LOOP: compress,  # it takes one tick with each item of the loop
+        _WAIT: METER.wait,
+        _CALLS: METER.calls,
+    }
+    return execute(path, MODULE, builtins_for(tasks) | counters, _compiled)
 
 
 @lru_cache(maxsize=4)
@@ -127,16 +185,23 @@ def _compiled(text: str, path: str) -> CodeType:
     tree = parsed(text, path)
     for node in list(ast.walk(tree)):
         match node:
-            case ast.FunctionDef() | ast.AsyncFunctionDef() | ast.While() | ast.For() | ast.AsyncFor():
-                node.body.insert(0, ast.copy_location(ast.Expr(_counting(node)), node))
+            case ast.FunctionDef() | ast.AsyncFunctionDef():
+                calls = ast.Subscript(ast.Name(_CALLS, ast.Load()), ast.Constant(node.name), ast.Store())
+                count = ast.AugAssign(calls, ast.Add(), ast.Constant(1))
+                step = ast.Expr(_call(_STEP, node))
+                node.body[:0] = ast.copy_location(count, node), ast.copy_location(step, node)
+            case ast.For() | ast.comprehension(is_async=0):
+                node.iter = _call(_LOOP, node.iter, node.iter, ast.Name(_TICKS, ast.Load()))
+            case ast.While() | ast.AsyncFor():
+                node.body.insert(0, ast.copy_location(ast.Expr(_call(_STEP, node)), node))
             case ast.comprehension():
-                node.ifs.insert(0, _counting(node.iter))
+                node.ifs.insert(0, _call(_STEP, node.iter))
             case ast.Lambda():
-                node.body = ast.BoolOp(ast.And(), [_counting(node), node.body])
+                node.body = ast.BoolOp(ast.And(), [_call(_STEP, node), node.body])
             case ast.Await():
-                node.value = ast.BoolOp(ast.And(), [_counting(node, _WAIT), node.value])
+                node.value = ast.BoolOp(ast.And(), [_call(_WAIT, node), node.value])
     return compile(ast.fix_missing_locations(tree), path, "exec", dont_inherit=True)
 
 
-def _counting(at: ast.AST, name: str = _STEP) -> ast.expr:
-    return ast.copy_location(ast.Call(ast.Name(name, ast.Load()), [], []), at)
+def _call(name: str, at: ast.AST, *arguments: ast.expr) -> ast.expr:
+    return ast.copy_location(ast.Call(ast.Name(name, ast.Load()), [*arguments], []), at)
