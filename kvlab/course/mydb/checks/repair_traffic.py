@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from statistics import fmean
 from typing import NamedTuple
@@ -45,7 +46,7 @@ def is_quiet_with_many_carts(harness: Harness) -> None:
         run.fill(CARTS[:FEW_CARTS])
         few = _idle_kb(run)
         run.fill(CARTS[FEW_CARTS : 2 * FEW_CARTS])
-        if _idle_kb(run).kb <= NO_GROWTH * few.kb:
+        if _idle_kb(run, NO_GROWTH * few.kb).kb <= NO_GROWTH * few.kb:
             return  # that saves time, and the next milestone has all carts
         run.fill(CARTS[2 * FEW_CARTS :])
         many = _calm_kb(run, GROWTH * few.kb)
@@ -103,9 +104,11 @@ def finds_a_missing_cart_cheaply(harness: Harness) -> None:
     with harness.cluster() as run:
         run.fill(cart for cart in CARTS if cart not in missing)
         idle_kb = _idle_kb(run).kb
-        repairs = {
-            f"missing cart {turn + 1}": _repair_kb(run, missing[turn], turn, idle_kb) for turn in TURNS
-        }
+        repairs = {}
+        for turn in TURNS:
+            repairs[f"missing cart {turn + 1}"] = _repair_kb(run, missing[turn], turn, idle_kb)
+            if round(sum(kb for kb, _ in repairs.values()) / len(TURNS), 1) > REPAIR_KB:
+                break  # even free repairs couldn't save the mean
     # Two replicas may happen to open one bucket at the same time. The mean forgives that.
     mean_kb = round(fmean(kb for kb, _ in repairs.values()), 1)
     _compare_repairs(
@@ -118,10 +121,13 @@ def finds_an_old_copy_cheaply(harness: Harness) -> None:
     with harness.cluster() as run:
         run.fill(CARTS[:-1])
         idle_kb = _idle_kb(run).kb
-        repairs = {
-            f"old copy {turn + 1}": _repair_kb(run, CARTS[100 * turn], turn, idle_kb) for turn in TURNS
-        }
-        repairs["missing cart"] = _repair_kb(run, CARTS[-1], 0, idle_kb, meanwhile=CARTS[:-1])
+        repairs = {}
+        for turn in TURNS:
+            kb, _ = repairs[f"old copy {turn + 1}"] = _repair_kb(run, CARTS[100 * turn], turn, idle_kb)
+            if kb > REPAIR_KB:
+                break
+        else:
+            repairs["missing cart"] = _repair_kb(run, CARTS[-1], 0, idle_kb, meanwhile=CARTS[:-1])
     most_kb = max(kb for kb, _ in repairs.values())
     _compare_repairs(harness, f"the traffic to repair one cart among {MANY_CARTS}", most_kb, repairs)
 
@@ -138,18 +144,27 @@ def _kb(messages: Sequence[Message]) -> float:
     return sum(len(message.payload) for message in messages) / 1000
 
 
-def _idle_kb(run: Run) -> _Idle:
-    """Count for so long that any round that repairs in time is part of it."""
+def _idle_kb(run: Run, goal_kb: float = math.inf) -> _Idle:
+    """Count for so long that any round that repairs in time is part of it.
+
+    Stop as soon as even silence for the rest of that time would miss the goal.
+    """
     METER.renew()
+    seconds = 0
     with recording(run.world) as messages:
-        run.wait(REPAIR_MS)
-    return _Idle(round(_kb(messages) / REPAIR_S, 2), messages)
+        while seconds < REPAIR_S and round(_kb(messages) / REPAIR_S, 2) <= goal_kb:
+            run.wait(1000)
+            seconds += 1
+    return _Idle(round(_kb(messages) / seconds, 2), messages)
 
 
 def _calm_kb(run: Run, goal_kb: float) -> _Idle:
     """Count again if it's above the goal: the servers may still have been busy with the last writes."""
-    idle = _idle_kb(run)
-    return idle if idle.kb <= goal_kb else _idle_kb(run)
+    first = _idle_kb(run)
+    if first.kb <= goal_kb:
+        return first
+    second = _idle_kb(run, goal_kb)
+    return second._replace(kb=min(first.kb, second.kb))  # a short count may have seen only one burst
 
 
 def _repair_kb(

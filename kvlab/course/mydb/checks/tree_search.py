@@ -31,9 +31,13 @@ def searches_level_by_level(harness: Harness) -> None:
         run.do(f"load {SEARCHED_CARTS}/s for 1s fill=cart: value=milk")
         run.wait(1000 + COPY_MS)
         carts = [f"cart:{SEARCHED_CARTS * quarter // 4}" for quarter in (1, 2, 3)]
-        bars = tuple((cart, _count_in_a_repair(run, cart)) for cart in carts)
+        counts = {}
+        for cart in carts:
+            counts[cart] = _count_in_a_repair(run, cart)
+            if counts[cart] > SEARCH_ITEMS:
+                break
     what = f"the search for one cart among {SEARCHED_CARTS}"
-    most = max(count for _, count in bars)
+    most, bars = max(counts.values()), tuple(counts.items())
     harness.measured(Measurement(what, most, SEARCH_ITEMS, "hashes and keys", bars), "bytes", Sample(run))
 
 
