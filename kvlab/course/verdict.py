@@ -140,6 +140,8 @@ class Check(msgspec.Struct, frozen=True):
     """Of the design's text. A replay on another text wouldn't show this result."""
     milestone: str = ""
     """In mydb: the milestone that has decided this result. "" if a whole check has passed."""
+    hotspot: Hotspot | None = None
+    """In the result of one part."""
 
     @property
     def passed(self) -> bool:
@@ -232,6 +234,8 @@ class PieceVerdict(msgspec.Struct, frozen=True):
     """The one to keep from now on, if the checks were given one."""
     is_begun: bool = True
     """False: the code hasn't changed since the current milestone came up. So its failure is no news."""
+    hotspot: Hotspot | None = None
+    """The function that has made the checks slow."""
 
     @property
     def current(self) -> MilestoneResult | None:
@@ -302,3 +306,33 @@ class PieceVerdict(msgspec.Struct, frozen=True):
     def first(self) -> Check | None:
         """Return the first of them, or None."""
         return next(iter(self.failures), None)
+
+
+class CheckStatus(msgspec.Struct, frozen=True, kw_only=True):
+    """How far the running checks of a design are. In mydb, it counts milestones."""
+
+    outcomes: tuple[CheckOutcome, ...] = ()
+    """Of those that are done, in their order."""
+    total: int = 0
+    """0 until the file is loaded. An optional milestone doesn't count."""
+    own: int = 0
+    """How many come before the earlier chapters and the fuzzer."""
+    milestone: str = ""
+    rule: str = ""
+    """Of the first one that isn't done. `runs` and `runs_done` are about that one too."""
+    runs: int = 0
+    runs_done: int = 0
+    hotspot: Hotspot | None = None
+    verdict: PieceVerdict | None = None
+    """Its outcomes are final, but its failure has no trace yet."""
+
+    @property
+    def passed(self) -> int:
+        return self.outcomes.count(CheckOutcome.PASSED)
+
+
+class PartResults(msgspec.Struct, frozen=True):
+    """What the parts of the checks have found for one text, by the name of each part."""
+
+    text: str
+    results: dict[str, Check]

@@ -91,6 +91,10 @@ def search(
             yield judged
 
 
+def runs_per_seed(nodes: int) -> int:
+    return RUNS_WITH_3 if nodes <= 3 else RUNS_WITH_MORE
+
+
 def sized(config: ClusterConfig, seed: int, sizes: Sequence[int]) -> ClusterConfig:
     """Return the cluster of this seed."""
     if not sizes:
@@ -138,7 +142,7 @@ def played(
         long_waits_ms=waits_of(stage, config.timeout_ms),
     )
     promises = guarantees or [promise.guarantee for promise in stage.promises]
-    for number in range(RUNS_WITH_3 if config.nodes <= 3 else RUNS_WITH_MORE):
+    for number in range(runs_per_seed(config.nodes)):
         empty, kinds = empty_plan(config, seed, number, faults)
         random = Random(f"fuzz/adversary/{seed}/{number}")
         options, schedule = draw(random, kinds, habits), None

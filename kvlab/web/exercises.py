@@ -23,11 +23,10 @@ from kvlab.course.mydb.task import Task, task_named
 from kvlab.course.pieces import loader
 from kvlab.course.progress.file import FROM, PROGRESS, done_in
 from kvlab.course.projects.project import MYDB_STEPS
-from kvlab.course.projects.step_budget import METER
 from kvlab.course.released_files import is_given, is_starter
 from kvlab.course.runner import piece_checker
 from kvlab.course.runner.choose_hint import hints_for
-from kvlab.course.runner.project_checker import grade_project
+from kvlab.course.runner.project_checker import Grading
 from kvlab.course.verdict import Check, CheckOutcome, Checkpoint, Key, PieceVerdict
 from kvlab.course.verdict_text import Line, failure_lines, prints_of, summary, verdict_lines
 from kvlab.design.examples import EXAMPLES, UNFINISHED
@@ -103,7 +102,7 @@ class Exercises:
         of = our_mydb()[name]
         path = self._saved(of, text)
         with collecting_recordings() as recordings:
-            verdict = grade_project(of, path, only=[task_named(name).bad_day])
+            verdict = Grading(of, path, only=[task_named(name).bad_day]).verdict()
         if not verdict.checks or verdict.checks[0].outcome is CheckOutcome.TO_DO:
             return {"said": "The bad day can't run on the file that you opened. Press Check to see why."}
         [check] = verdict.checks
@@ -150,10 +149,16 @@ class Exercises:
         run: dict[str, Any] = {}
         if isinstance(chapter, ProjectExercise):
             kept = Checkpoint.from_json(checkpoint)
-            with METER.pulsing(pulse), collecting_recordings() as recordings:
-                verdict = grade_project(
-                    chapter, path, whole=False, report=hear, earlier=earlier, checkpoint=kept
-                )
+            with collecting_recordings() as recordings:
+                verdict = Grading(
+                    chapter,
+                    path,
+                    whole=False,
+                    report=hear,
+                    earlier=earlier,
+                    checkpoint=kept,
+                    on_status=lambda _: pulse(),
+                ).verdict()
             run = _to_watch(chapter, verdict, path, recordings)
         else:
             verdict = piece_checker.PieceRun(chapter, path, whole=False, report=hear).grade()

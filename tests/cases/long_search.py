@@ -26,7 +26,7 @@ def mistake_in(project, piece, seed):
     try:
         attack(visit, search, only_follows_up=False)
         METER.renew()
-        random_runs(visit, search, shrinks=False)
+        random_runs(visit, search)
     except CheckFailed as complaint:
         return complaint
     return None

@@ -11,7 +11,7 @@ from kvlab.course import workspace_zip
 from kvlab.course.exercise_interface import exercise, our_cases
 from kvlab.course.progress import current_exercise
 from kvlab.course.projects.run_checks import run_checks
-from kvlab.course.runner.project_checker import grade_project
+from kvlab.course.runner.project_checker import Grading
 from kvlab.errors import UserError
 from kvlab.game.level import level_of
 from kvlab.grade import batch
@@ -43,7 +43,7 @@ pytestmark = pytest.mark.long
 
 
 def graded(of, text, seed=1):
-    return grade_project(of, put("../handed/in.py", text).resolve(), seed, fenced=False)
+    return Grading(of, put("../handed/in.py", text).resolve(), seed, fenced=False).verdict()
 
 
 # -- ours ------------------------------------------------------------------------------------------
@@ -358,13 +358,13 @@ def test_mistake_in_the_level_is_named_with_its_line(old, new, why):
 
 
 def test_piece_is_not_said_to_be_like_the_starter_while_some_checks_are_not_tried():
-    verdict = grade_project(CACHE, CACHE.project.starter_file, whole=False, fenced=False)
+    verdict = Grading(CACHE, CACHE.project.starter_file, whole=False, fenced=False).verdict()
     assert (verdict.count, verdict.stopped_early, verdict.like_starter) == (1, True, False)
 
 
 def test_starter_that_fails_only_the_last_check_is_not_promised_a_point_without_all():
     of = teachers()
-    assert grade_project(of, of.project.starter_file, whole=False, fenced=False).like_starter
+    assert Grading(of, of.project.starter_file, whole=False, fenced=False).verdict().like_starter
 
 
 @pytest.mark.parametrize(

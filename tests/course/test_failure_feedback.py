@@ -15,7 +15,7 @@ from kvlab.course.exercise_interface import exercise, unchecked
 from kvlab.course.projects.metrics import figures
 from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.runner.choose_hint import NUDGES, hints_for
-from kvlab.course.runner.project_checker import grade_project
+from kvlab.course.runner.project_checker import Grading
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
 from kvlab.course.verdict_text import failure_lines, verdict_lines
 from kvlab.design.examples import example
@@ -80,7 +80,7 @@ def test_piece_that_passes_sees_all_its_checks():
 def test_figures_name_their_own_situations_and_the_projects_own_delay():
     of = exercise("too-big")
     project = replace(of.project, hop_ms=7, checks=of.project.checks[:1])
-    verdict = grade_project(replace(of, project=project), example("abd"), fenced=False)
+    verdict = Grading(replace(of, project=project), example("abd"), fenced=False).verdict()
     said = " ".join(lines(verdict))
     assert "100% while one server is dead, 60% while a minority is cut off" in said
     assert "0% while no server reaches any other" in said

@@ -18,7 +18,7 @@ from kvlab.cli.watch import Progress
 from kvlab.course import as_test, workspace, workspace_zip
 from kvlab.course.exercise_interface import exercise
 from kvlab.course.runner.child_process import check_piece
-from kvlab.course.runner.project_checker import grade_project
+from kvlab.course.runner.project_checker import Grading
 from kvlab.course.runner.watcher import PieceWatcher
 from kvlab.design.examples import example
 from kvlab.errors import UserError
@@ -119,7 +119,7 @@ def test_a_teachers_file_stands_for_a_name(mine: workspace.Workspace) -> None:
 @pytest.mark.long
 def test_watch_fits_a_failure_into_a_small_window() -> None:
     of, piece = exercise("too-big"), put("projects/too-big/too_big.py", ALONE)
-    now = Progress(of, grade_project(of, piece, whole=False), None, replay="kvlab run it")
+    now = Progress(of, Grading(of, piece, whole=False).verdict(), None, replay="kvlab run it")
     assert now.verdict.first is not None
     assert now.verdict.first.failure is not None
     found = now.verdict.first.failure.counterexample
@@ -202,7 +202,8 @@ def test_two_windows_lose_no_note(mine: workspace.Workspace) -> None:
     ],
 )
 def test_a_design_is_fenced_like_any_piece(line: str, refusal: str) -> None:
-    check = check_piece if "lambda" in line else grade_project  # that one would change this process
+    # The line with a lambda would change this process.
+    check = check_piece if "lambda" in line else lambda *args, **options: Grading(*args, **options).verdict()
     verdict = check(exercise("rush.toml"), put("rush.py", f"{RIGHT}\n{line}\n"), only=["answers"])
     assert refusal in verdict.problem.got if refusal else verdict.passed
 

@@ -8,7 +8,7 @@ import pytest
 
 from kvlab.course.exercise_interface import mydb
 from kvlab.course.mydb.task import task
-from kvlab.course.runner.project_checker import grade_project
+from kvlab.course.runner.project_checker import Grading
 from kvlab.course.verdict_text import verdict_lines
 from kvlab.explain.pipeline import explain
 from kvlab.script.validate import read_scenario
@@ -38,7 +38,7 @@ EXAMPLE = re.compile(r"(?s)(?<=\$ kvlab check mydb-5\n).*?(?=\n+Step through)")
 def test_the_example_is_a_real_report(name, tmp_path):
     right, wrong = SLIPS[name]
     piece = edited(5, {right: wrong} | (PRINT if name == "docs/reports.md" else {}), tmp_path)
-    verdict = grade_project(mydb(5), piece, whole=False, fenced=False, earlier=task(5).starter_text)
+    verdict = Grading(mydb(5), piece, whole=False, fenced=False, earlier=task(5).starter_text).verdict()
     report = "\n".join(line for line, _ in verdict_lines(verdict, "kvlab check mydb-5", columns=80))
     page = ROOT / name
     if os.environ.get("GOLDEN") == "write":

@@ -8,7 +8,7 @@ from click.testing import CliRunner
 
 from kvlab.cli import main
 from kvlab.course.exercise_interface import exercise
-from kvlab.course.runner.project_checker import grade_project
+from kvlab.course.runner.project_checker import Grading
 from kvlab.course.verdict import CheckOutcome
 from kvlab.course.verdict_text import verdict_lines
 from kvlab.explain import explanation
@@ -196,7 +196,7 @@ def test_fuzz_reports_and_saves_the_failure(trouble, design, monkeypatch):
 @pytest.mark.parametrize("check", ["shares", "serves_many_at_once"], ids=["scripted", "random"])
 def test_check_and_grade_report_the_failure(trouble, design, check):
     alone = COPIES.replace("await self.majority(self.keep, key, value)", "self.store[key] = value")
-    verdict = grade_project(exercise("too-big"), design(alone), only=[check], whole=False)
+    verdict = Grading(exercise("too-big"), design(alone), only=[check], whole=False).verdict()
     assert (verdict.is_grade, verdict.checks[0].outcome) == (True, CheckOutcome.FAILED)
     assert trouble in words(line for line, _ in verdict_lines(verdict, "kvlab check too-big", columns=80))
     assert trouble in words(report(verdict))

@@ -1,8 +1,9 @@
 """Find the milestone at which a file is stuck."""
 
 from kvlab.course.mydb.task import EARLIER, task
+from kvlab.course.projects.parts import Part
 from kvlab.course.projects.project import CheckKind
-from kvlab.course.projects.run_checks import MilestoneRunner, cluster_of
+from kvlab.course.projects.run_checks import PartRunner
 from kvlab.course.verdict import CheckOutcome
 
 
@@ -18,9 +19,9 @@ def first_failure(step, text, folder):
     """Return the name of the first of them that this text fails, or None."""
     of = task(step)
     (piece := folder / of.piece).write_text(text, encoding="utf-8")
-    runner = MilestoneRunner(of, piece, cluster_of(of, piece, 1), seed=1)
+    runner = PartRunner(of, piece, seed=1)
     for milestone in scripted(step):
-        result = runner.run(milestone, shrinks=False)
+        result = runner.run(Part(milestone.check, milestone.name, milestone.rule))
         assert result.outcome is not CheckOutcome.OURS, result.failure.got
         if not result.passed:
             return milestone.name

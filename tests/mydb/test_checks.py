@@ -8,7 +8,7 @@ from kvlab.course.mydb.task import EARLIER, task
 from kvlab.course.projects.measurement_text import measurement_lines
 from kvlab.course.projects.project import CheckKind
 from kvlab.course.projects.run_checks import run_checks
-from kvlab.course.runner.project_checker import grade_project
+from kvlab.course.runner.project_checker import Grading
 from kvlab.course.verdict import CheckOutcome
 from kvlab.explain.violation import Leftovers
 from tests.cases.fixtures import kvlab
@@ -79,7 +79,7 @@ def test_bad_day_fails_on_the_file_before_and_ends_well_on_ours(chapter, tmp_pat
 @pytest.mark.sweep
 @pytest.mark.parametrize("chapter", range(1, 11) if FIRST else [4])
 def test_file_of_the_chapter_before_earns_no_points(chapter):
-    verdict = grade_project(mydb(chapter), task(chapter).starter_file, fenced=False)
+    verdict = Grading(mydb(chapter), task(chapter).starter_file, fenced=False).verdict()
     assert (verdict.passed, verdict.score, verdict.is_grade) == (False, 0, True)
 
 

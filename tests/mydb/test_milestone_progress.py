@@ -12,7 +12,7 @@ from kvlab.course import milestone_text, workspace
 from kvlab.course.exercise_interface import mydb
 from kvlab.course.mydb import checkpoints, starting_file
 from kvlab.course.mydb.solutions import solution_text
-from kvlab.course.runner.project_checker import grade_project
+from kvlab.course.runner.project_checker import Grading
 from kvlab.course.verdict import Checkpoint, Measurement
 from kvlab.course.verdict_text import verdict_lines
 from kvlab.explain.analysis.line_ranking import Earlier, familiarity_of
@@ -34,7 +34,7 @@ def at(number):
 def check(tmp_path):
     def checked(text, checkpoint, of=OF, **options):
         (piece := tmp_path / of.piece).write_text(text)
-        return grade_project(of, piece, **{"whole": False} | options, fenced=False, checkpoint=checkpoint)
+        return Grading(of, piece, **{"whole": False} | options, fenced=False, checkpoint=checkpoint).verdict()
 
     return checked
 

@@ -6,7 +6,8 @@ import pytest
 
 from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.mydb.task import task
-from kvlab.course.projects.run_checks import MilestoneRunner, cluster_of
+from kvlab.course.projects.parts import parts_of
+from kvlab.course.projects.run_checks import PartRunner
 from tests.helpers.seeds import sample
 from tests.mydb.stuck import first_failure, replaced
 
@@ -65,8 +66,8 @@ def tree(children, levels):
 def result(milestone, text, folder):
     of = task(9)
     (piece := folder / of.piece).write_text(text, encoding="utf-8")
-    return MilestoneRunner(of, piece, cluster_of(of, piece, 1), seed=1).run(
-        of.milestone(milestone), shrinks=False
+    return PartRunner(of, piece, seed=1).run(
+        next(part for part in parts_of(of) if part.milestone == milestone)
     )
 
 

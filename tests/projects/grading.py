@@ -6,7 +6,7 @@ from pathlib import Path
 
 from kvlab.course.exercise_interface import ProjectExercise
 from kvlab.course.projects.project import Project
-from kvlab.course.runner.project_checker import grade_project
+from kvlab.course.runner.project_checker import Grading
 from kvlab.course.verdict import PieceVerdict
 from kvlab.script.parse import parse
 from kvlab.script.run import config_of, run_scenario
@@ -15,7 +15,7 @@ from kvlab.world.sim import SimWorld
 
 def graded(project: Project, piece: Path, seed: int = 1) -> PieceVerdict:
     """Run all checks. Naming them leaves out the design's figures, which are no part of a grade."""
-    return grade_project(ProjectExercise(project.name, project), piece, seed, only=project.check_names)
+    return Grading(ProjectExercise(project.name, project), piece, seed, only=project.check_names).verdict()
 
 
 def fails_again(text: str) -> bool:

@@ -2,7 +2,7 @@ import pytest
 
 from kvlab.course.exercise_interface import exercise
 from kvlab.course.projects.project import find
-from kvlab.course.runner.project_checker import grade_project
+from kvlab.course.runner.project_checker import Grading
 from tests.projects.designs import design
 
 
@@ -10,10 +10,10 @@ from tests.projects.designs import design
 def test_a_save_during_the_checks_does_not_change_what_they_judge(tmp_path):
     (piece := tmp_path / "always_open.py").write_bytes(design("gossip").read_bytes())
     project = find("always-open")
-    verdict = grade_project(
+    verdict = Grading(
         exercise("always-open"),
         piece,
         only=project.check_names[:2],
         report=lambda _: piece.write_text("async def half_typed("),
-    )
+    ).verdict()
     assert (verdict.problem, [check.passed for check in verdict.checks]) == (None, [True, True])

@@ -11,7 +11,7 @@ import pytest
 from kvlab.course import verdict_json
 from kvlab.course.exercise_interface import exercise
 from kvlab.course.runner.child_process import check_piece
-from kvlab.course.runner.project_checker import grade_project
+from kvlab.course.runner.project_checker import Grading
 from kvlab.course.verdict import CheckOutcome, Failure, PieceVerdict
 from kvlab.course.verdict_text import ROWS, verdict_lines
 from kvlab.explain.violation import Crash, TooSlow
@@ -28,7 +28,7 @@ SCRIPTED, RANDOM = "shares", "serves_many_at_once"
 
 def graded(folder: Path, text: str, *only: str) -> PieceVerdict:
     (piece := folder / "mine.py").write_text(text, encoding="utf-8")
-    return grade_project(exercise("too-big"), piece, only=only, whole=False)
+    return Grading(exercise("too-big"), piece, only=only, whole=False).verdict()
 
 
 def first(verdict: PieceVerdict) -> Failure:

@@ -14,21 +14,25 @@ from kvlab.course.verdict import Check, Checkpoint, MilestoneResult, PieceVerdic
 from kvlab.world.print_capture import Prints
 
 
-def result_of(spec: CheckSpec, results: Sequence[Check]) -> Check:
-    """Combine the results of this check's milestones. The first one that doesn't pass decides."""
-    own = [result for result in results if result.name == spec.name]
-    seconds = sum(result.seconds for result in own)
-    for result in own:
+def combined(results: Sequence[Check]) -> Check:
+    """Make one result of several. The first one that doesn't pass decides."""
+    seconds = sum(result.seconds for result in results)
+    for result in results:
         if not result.passed:
-            return replace(result, rule=spec.rule, seconds=seconds)
+            return replace(result, seconds=seconds, hotspot=None)
     return replace(
-        own[0],
-        rule=spec.rule,
+        results[0],
         seconds=seconds,
-        milestone="",
-        measurement=next((result.measurement for result in reversed(own) if result.measurement), None),
-        printed=sum((result.printed for result in own), Prints()),
+        hotspot=None,
+        measurement=next((result.measurement for result in reversed(results) if result.measurement), None),
+        printed=sum((result.printed for result in results), Prints()),
     )
+
+
+def result_of(spec: CheckSpec, results: Sequence[Check]) -> Check:
+    """Combine the results of this check's milestones."""
+    result = combined([result for result in results if result.name == spec.name])
+    return replace(result, rule=spec.rule, milestone="" if result.passed else result.milestone)
 
 
 def with_milestones(verdict: PieceVerdict, task: Task, results: Sequence[Check]) -> PieceVerdict:

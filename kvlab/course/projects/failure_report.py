@@ -7,6 +7,7 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
+from kvlab import stages
 from kvlab.config import ClusterConfig
 from kvlab.course.mydb.task import Task
 from kvlab.course.projects.broken_rule import with_its_rule
@@ -20,7 +21,7 @@ from kvlab.explain.counterexample import Counterexample, Note, NoteKind
 from kvlab.explain.pipeline import counterexample_of, unexplained
 from kvlab.explain.text.violations import words_for
 from kvlab.script.commands import Command, Get, Put, Say, StartCluster, Wait
-from kvlab.script.parse import Line, Scenario
+from kvlab.script.parse import Line, Scenario, parse
 from kvlab.text.textfile import read_text
 
 CALL_LOG_MAX, PRINTED_MAX = 14, 8
@@ -62,6 +63,31 @@ def failure_of(visit: Visit, spec: CheckSpec, complaint: CheckFailed, piece: Pat
     )
 
 
+def retraced(visit: Visit, failure: Failure, piece: Path) -> Failure:
+    """Replay an explained failure, because the lines of its file have moved."""
+    old = failure.counterexample
+    assert old is not None
+    new = unexplained(old.violation, piece)
+    with visit.afterwards():
+        scenario = parse(old.scenario)
+        config = StartCluster(stages.find(visit.config.stage), scenario.cluster.given).config()
+        new = counterexample_of(old.violation, scenario, config, earlier=visit.earlier)
+    warnings = _warnings(piece)
+    found = replace(
+        old,
+        events=new.events,
+        calls=new.calls,
+        notes=new.notes or warnings[:1],
+        explanation=new.explanation,
+        no_steps=visit.no_steps or new.no_steps,
+    )
+    return replace(failure, counterexample=found, likely=warnings[0].text if warnings else "")
+
+
+def _warnings(piece: Path) -> tuple[Note, ...]:
+    return tuple(Note(NoteKind.WARNING, 0, str(warning)) for warning in WARNINGS.get(piece.absolute(), ()))
+
+
 def cluster_line(config: ClusterConfig, piece: Path) -> StartCluster:
     return StartCluster(piece.name, StartCluster.of(config).given)
 
@@ -87,13 +113,12 @@ def _counterexample(
         scenario = Scenario("check", tuple(Line(number, str(one), one) for number, one in every))
         with visit.afterwards():
             found = counterexample_of(complaint.violation, scenario, config, earlier=visit.earlier)
-    warnings = [Note(NoteKind.WARNING, 0, str(warning)) for warning in WARNINGS.get(piece.absolute(), ())]
     is_outdated = complaint.has_other_lines and bool(found.calls or found.events)
     return replace(
         found,
         story=_story(complaint, has_events=bool(found.events)),
         is_random=complaint.is_random,
-        notes=found.notes or tuple(warnings[:1]),
+        notes=found.notes or _warnings(piece)[:1],
         printed=found.printed if complaint.printed is None or is_outdated else complaint.printed,
         no_steps=visit.no_steps or found.no_steps,
     )

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from contextlib import closing
+from functools import partial
 
 from msgspec.structs import replace
 
 from kvlab import stages
+from kvlab.config import ClusterConfig
 from kvlab.course.projects.harness import CheckFailed, Visit, crashed
 from kvlab.course.projects.project import CheckSpec
 from kvlab.course.projects.step_budget import METER
@@ -21,26 +24,41 @@ from kvlab.promises import DENIED, Promised
 OUTCOMES = {Kind.BROKEN: CheckOutcome.RAISED, Kind.OURS: CheckOutcome.OURS}
 
 
-def random_runs(visit: Visit, spec: CheckSpec, *, shrinks: bool) -> None:
-    promises = tuple(Promised(name, spec.faults) for name in (*visit.project.promises, DENIED))
-    config = replace(visit.config, stage=replace(stages.find(visit.config.stage), promises=promises))
-    first = 1000 * config.seed + 100 * visit.project.checks.index(spec)
-    runs = search(config, range(first, first + spec.seeds), sizes=(), graded=True)
-    tally, bad = FuzzStatistics(stages.find(config.stage)), None
-    with closing(runs):
+def random_runs(visit: Visit, spec: CheckSpec) -> None:
+    config = with_promises(visit.config, visit.project.promises, spec)
+    if undecided := fuzz(visit, config, seeds_of(visit, spec)):
+        raise undecided
+
+
+def with_promises(config: ClusterConfig, names: Sequence[str], spec: CheckSpec) -> ClusterConfig:
+    promises = tuple(Promised(name, spec.faults) for name in (*names, DENIED))
+    return replace(config, stage=replace(stages.find(config.stage), promises=promises))
+
+
+def seeds_of(visit: Visit, spec: CheckSpec) -> range:
+    first = 1000 * visit.config.seed + 100 * visit.project.checks.index(spec)
+    return range(first, first + spec.seeds)
+
+
+def fuzz(visit: Visit, config: ClusterConfig, seeds: Sequence[int]) -> CheckFailed | None:
+    """Raise CheckFailed at the first run that fails. Return a complaint if no run could decide a promise."""
+    tally = FuzzStatistics(stages.find(config.stage))
+    with closing(search(config, seeds, sizes=(), graded=True)) as runs:
         for run in runs:
             if run.failed or run.kind is Kind.OURS or METER.error:
-                bad = run
-                break
+                complaint = _shrunk(visit, run, work=0)
+                if METER.error is None:  # an endless loop's line says it all
+                    complaint.shrink = partial(_shrunk, visit, run, work=WORK / 2)
+                raise complaint
             tally.add(run)
-    if bad is not None:
-        work = WORK / 2 if shrinks and METER.error is None else 0  # an endless loop's line says it all
-        (small,) = find_counterexample(
-            (run for run in [bad]), work=work, apart=visit.afterwards, earlier=visit.earlier
-        )
-        raise _complaint(small)
-    for run in tally.never_decided.values():
-        raise _complaint(run)
+            visit.random_runs += 1
+    return next(map(_complaint, tally.never_decided.values()), None)
+
+
+def _shrunk(visit: Visit, bad: Judged, work: float) -> CheckFailed:
+    runs = (run for run in [bad])
+    (small,) = find_counterexample(runs, work=work, apart=visit.afterwards, earlier=visit.earlier)
+    return _complaint(small)
 
 
 def _complaint(run: Judged) -> CheckFailed:

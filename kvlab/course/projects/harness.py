@@ -77,6 +77,8 @@ class CheckFailed(Exception):
         """Whether to run `lines` again, to explain them."""
         self.counterexample: Counterexample | None = None
         """If the fuzzer has explained it already."""
+        self.shrink: Callable[[], CheckFailed] | None = None
+        """Returns the same failure in a small run. That takes seconds."""
 
 
 def crashed(error: PieceError | events.NodeFault, story: str, lines: Sequence[Command]) -> CheckFailed:
@@ -129,6 +131,8 @@ class Visit:
         self.random = Random(f"project/{config.seed if seed is None else seed}")
         self.calm, self.troubled = TimedRequests(), TimedRequests()
         self.printed = Prints()
+        self.random_runs = 0
+        """How many of them have passed so far."""
         self.no_steps: NoSteps | None = None
         """An error of ours in the work on the report."""
 

@@ -8,10 +8,11 @@ from __future__ import annotations
 
 import io
 import time
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator
 from contextlib import redirect_stderr, redirect_stdout
 from functools import partial
 from pathlib import Path
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -21,12 +22,13 @@ from kvlab.course.digests import digest
 from kvlab.course.mydb.checks import run_milestone
 from kvlab.course.mydb.harness import Harness
 from kvlab.course.mydb.milestones import result_of
-from kvlab.course.mydb.task import Milestone, Task
+from kvlab.course.mydb.task import Task
 from kvlab.course.projects import budget_checks, hard_workloads, interrupted_writes, scripted_checks
 from kvlab.course.projects.attacks.search_space import attack
-from kvlab.course.projects.failure_report import cluster_line, failure_of, joined
+from kvlab.course.projects.failure_report import cluster_line, failure_of, joined, retraced
 from kvlab.course.projects.fuzz_checks import random_runs
 from kvlab.course.projects.harness import CheckFailed, Visit
+from kvlab.course.projects.parts import Part, parts_of
 from kvlab.course.projects.project import GROWS, CheckKind, CheckSpec, Project
 from kvlab.course.projects.step_budget import METER, run_counted
 from kvlab.course.verdict import Check, CheckOutcome
@@ -102,67 +104,99 @@ def run_checks(
     for name in only or ():
         if name not in project.check_names:
             raise UserError(f"{project.name} has no check {name}. It has {', '.join(project.check_names)}")
-    config = cluster_of(project, piece, seed)
+    runner = PartRunner(project, piece, seed, earlier, passing)
     specs = [spec for spec in project.checks if only is None or spec.name in only]
-    if isinstance(project, Task):
-        milestones = MilestoneRunner(project, piece, config, seed, earlier, passing)
-        return (result_of(spec, milestones.run_check(spec, shrinks=shrinks)) for spec in specs)
-    starter = project.starter_text if project.starter else ""
-    began_as = Earlier(starter or earlier, bool(starter), starter)
-    version = digest(read_text(piece))
-    checks = (_run(Visit(project, config, seed, began_as), spec, piece, shrinks) for spec in specs)
-    return (replace(check, digest=version) for check in checks)
+    return (runner.run_check(spec, shrinks=shrinks) for spec in specs)
 
 
-class MilestoneRunner:
-    """Runs milestones on one file of mydb. Each result has the name of its check, and its own rule."""
+class _FailedPart(NamedTuple):
+    result: Check
+    visit: Visit
+    complaint: CheckFailed
+
+
+class PartRunner:
+    """Runs parts on one file. Each result has the name of its check, and its own rule."""
 
     def __init__(
-        self, task: Task, piece: Path, config: ClusterConfig, seed: int, earlier: str = "", passing: str = ""
+        self, project: Project, piece: Path, seed: int, earlier: str = "", passing: str = ""
     ) -> None:
-        self._task, self._piece, self._config, self._seed = task, piece, config, seed
-        self._earlier = Earlier(earlier, starter=task.starter_text, passing=passing)
-        self._digest = digest(read_text(piece))
+        """Raises PieceError if the file is no node, and UserError."""
+        self._project, self._piece, self._seed = project, piece, seed
+        self._config = cluster_of(project, piece, seed)
+        starter = project.starter_text if project.starter else ""
+        if isinstance(project, Task):
+            self._earlier = Earlier(earlier, starter=starter, passing=passing)
+        else:
+            self._earlier = Earlier(starter or earlier, bool(starter), starter)
+        self.digest = digest(read_text(piece))
+        self._failed: dict[Part, _FailedPart] = {}
+        self._visit = self._new_visit()
 
-    def run(self, milestone: Milestone, *, shrinks: bool) -> Check:
-        visit = Visit(self._task, self._config, self._seed, self._earlier)
-        harness = Harness(self._task, visit)
-        spec = replace(self._task.check_of(milestone), rule=milestone.rule)
-        run = partial(run_milestone, harness, milestone, shrinks=shrinks)
-        result = _checked(visit, spec, self._piece, shrinks, run)
-        if result.passed and result.name == self._task.bad_day:
-            lines = cluster_line(visit.config, self._piece), *joined(harness.first_run)
-            result = replace(result, scenario="".join(f"{line}\n" for line in lines))
-        return replace(result, milestone=milestone.name, measurement=harness.measurement, digest=self._digest)
+    @property
+    def random_runs(self) -> int:
+        """Return how many the running part has made."""
+        return self._visit.random_runs
 
-    def run_check(self, spec: CheckSpec, *, shrinks: bool) -> Sequence[Check]:
-        """Run the milestones of one check, up to the first that fails."""
+    def run_check(self, spec: CheckSpec, *, shrinks: bool) -> Check:
+        """Run the parts of one check, up to the first that fails."""
         results: list[Check] = []
-        for milestone in self._task.milestones:
-            if milestone.check == spec.name and all(result.passed for result in results):
-                results.append(self.run(milestone, shrinks=shrinks))
-        return results
+        for part in parts_of(self._project, [spec.name]):
+            if all(result.passed for result in results):
+                results.append(self.explained(part) if shrinks else self.run(part))
+        return result_of(spec, results)
 
-    def run_all(self, *, whole: bool, optional: bool) -> Iterator[Check]:
-        """Yield a result for each milestone. After a failure, only `whole` goes on, with the other checks.
+    @without_await_warnings()
+    def run(self, part: Part) -> Check:
+        """Return the outcome. A failure isn't shrunk, and has no trace."""
+        began, project, spec = time.perf_counter(), self._project, self._spec_of(part)
+        visit = self._visit = self._new_visit()
+        result = Check(
+            part.check, part.rule, CheckOutcome.PASSED, digest=self.digest, milestone=part.milestone
+        )
+        METER.begin(str(self._piece.absolute()), project.steps)
+        METER.reset_profile()
+        if isinstance(project, Task):
+            harness, milestone = Harness(project, visit), project.milestone(part.milestone)
+            complaint = _complaint(spec, partial(run_milestone, harness, milestone, part.index))
+            result = replace(result, measurement=harness.measurement)
+            if complaint is None and part.check == project.bad_day:
+                lines = cluster_line(visit.config, self._piece), *joined(harness.first_run)
+                result = replace(result, scenario="".join(f"{line}\n" for line in lines))
+        else:
+            complaint = _complaint(spec, partial(_run_trials, visit, spec))
+        result = replace(result, seconds=time.perf_counter() - began, hotspot=METER.hotspot())
+        if complaint is None:
+            return replace(result, printed=visit.printed)
+        failure = failure_of(visit, spec, complaint, self._piece, explains=False)
+        result = replace(result, outcome=complaint.outcome, failure=failure)
+        self._failed[part] = _FailedPart(result, visit, complaint)
+        return result
 
-        Only the first failure is explained, because that takes seconds.
-        """
-        failed_checks: set[str] = set()
-        for milestone in self._task.milestones:
-            if not milestone.check:
-                is_tried = optional and not failed_checks
-            elif whole:
-                is_tried = milestone.check not in failed_checks
-            else:
-                is_tried = not failed_checks
-            if not is_tried:
-                yield Check(milestone.check, milestone.rule, CheckOutcome.NOT_TRIED, milestone=milestone.name)
-                continue
-            result = self.run(milestone, shrinks=bool(milestone.check) and not failed_checks)
-            if not result.passed:
-                failed_checks.add(milestone.check)
-            yield result
+    @without_await_warnings()
+    def explained(self, part: Part) -> Check:
+        """Return the result with its failure's trace. A part that has just failed here doesn't run again."""
+        if part not in self._failed and (result := self.run(part)).passed:
+            return result
+        result, visit, complaint = self._failed.pop(part)
+        if complaint.shrink is not None:
+            complaint = complaint.shrink()
+        failure = failure_of(visit, self._spec_of(part), complaint, self._piece, explains=True)
+        return replace(result, failure=failure)
+
+    def retraced(self, result: Check) -> Check:
+        """Give a failure of the same code the lines of this text."""
+        assert result.failure is not None
+        return replace(result, failure=retraced(self._new_visit(), result.failure, self._piece))
+
+    def _new_visit(self) -> Visit:
+        return Visit(self._project, self._config, self._seed, self._earlier)
+
+    def _spec_of(self, part: Part) -> CheckSpec:
+        project = self._project
+        if isinstance(project, Task):
+            return replace(project.check_of(project.milestone(part.milestone)), rule=part.rule)
+        return project.checks[project.check_names.index(part.check)]
 
 
 def cluster_of(project: Project, piece: Path, seed: int) -> ClusterConfig:
@@ -202,33 +236,14 @@ def _cluster_of_a_task(task: Task, stage: Stage) -> ClusterConfig:
     return checked(StartCluster(replace(stage, features=features, host="project"), given).config(FIXED_SEED))
 
 
-def _run(visit: Visit, spec: CheckSpec, piece: Path, shrinks: bool) -> Check:
-    return _checked(visit, spec, piece, shrinks, partial(_run_trials, visit, spec, shrinks))
-
-
-def _run_trials(visit: Visit, spec: CheckSpec, shrinks: bool) -> None:
+def _run_trials(visit: Visit, spec: CheckSpec) -> None:
     for trial in (spec.trial, *spec.also):
         if trial is not CheckKind.RANDOM:
             TRIALS[trial](visit, spec)
             visit.require_service()
     attack(visit, spec)
     if spec.trial is CheckKind.RANDOM:  # last, because a script's failure is the same with each seed
-        random_runs(visit, spec, shrinks=shrinks)
-
-
-@without_await_warnings()
-def _checked(visit: Visit, spec: CheckSpec, piece: Path, shrinks: bool, run: Callable[[], None]) -> Check:
-    began = time.perf_counter()
-    METER.begin(str(piece.absolute()), visit.project.steps)
-    complaint = _complaint(spec, run)
-    if METER.error is not None:
-        complaint = _out_of_steps(METER.error, complaint)
-    if complaint is None:
-        return Check(
-            spec.name, spec.rule, CheckOutcome.PASSED, time.perf_counter() - began, printed=visit.printed
-        )
-    failure = failure_of(visit, spec, complaint, piece, shrinks)
-    return Check(spec.name, spec.rule, complaint.outcome, time.perf_counter() - began, failure)
+        random_runs(visit, spec)
 
 
 def _out_of_steps(error: PieceError, before: CheckFailed | None) -> CheckFailed:
@@ -247,14 +262,14 @@ def _out_of_steps(error: PieceError, before: CheckFailed | None) -> CheckFailed:
 
 
 def _complaint(spec: CheckSpec, run: Callable[[], None]) -> CheckFailed | None:
+    complaint = None
     try:
         run()
-    except CheckFailed as complaint:
-        return complaint
+    except CheckFailed as failed:
+        complaint = failed
     except MemoryError:
         raise
     except Exception as error:
-        ours = CheckFailed(v.Unchecked(reason=described(error)), f"the check {spec.name} has a bug")
-        ours.outcome = CheckOutcome.OURS
-        return ours
-    return None
+        complaint = CheckFailed(v.Unchecked(reason=described(error)), f"the check {spec.name} has a bug")
+        complaint.outcome = CheckOutcome.OURS
+    return complaint if METER.error is None else _out_of_steps(METER.error, complaint)

@@ -175,7 +175,7 @@ def check_piece(
     """Check one piece in a new process, or in this one. Raises PieceGone, or KvlabError if it has a bug.
 
     Only a project takes long enough for a `report`. Without `whole`, it ends at its first failure.
-    `earlier` is the text that a file of mydb has begun as. `checkpoint` and `optional`: see `grade_project`.
+    `earlier` is the text that a file of mydb has begun as. `checkpoint` and `optional`: see `Grading`.
     With `skips_breakpoints`, a breakpoint() does nothing. Otherwise, it fails its check.
     """
     limit_s = limit_s or chapter.limit_s

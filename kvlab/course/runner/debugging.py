@@ -21,7 +21,7 @@ from kvlab.course.chapters import Chapter
 from kvlab.course.exercise_interface import Exercise, ProjectExercise
 from kvlab.course.runner import hypothesis_setup, substitute_solution
 from kvlab.course.runner.piece_checker import PieceRun
-from kvlab.course.runner.project_checker import grade_project
+from kvlab.course.runner.project_checker import Grading
 from kvlab.course.verdict import Check, CheckOutcome, PieceVerdict
 from kvlab.script.debugger import Debugger, breakpoints, replaced, tracing
 from kvlab.usercode.loop_guard import TICK_S
@@ -33,7 +33,7 @@ def run_here(
     """Check a piece without the fence. `limited`: end code that never returns."""
     with _here():
         if isinstance(chapter, ProjectExercise):
-            return grade_project(chapter, piece, seed, only, whole=False, fenced=False)
+            return Grading(chapter, piece, seed, only, whole=False, fenced=False).verdict()
         return PieceRun(
             chapter, piece, seed, only, whole=False, tick_s=TICK_S if limited else 0, fenced=False
         ).grade()

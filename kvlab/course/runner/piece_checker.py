@@ -453,11 +453,11 @@ def _do(job: Job) -> None:
         for path, only in zip(job.pieces, chosen, strict=True):
             importlib.invalidate_caches()
             if isinstance(chapter, ProjectExercise):
-                from kvlab.course.runner.project_checker import grade_project
+                from kvlab.course.runner.project_checker import Grading
 
                 signal.signal(signal.SIGALRM, signal.SIG_DFL)  # the guard of a replay would need a thread
                 write(
-                    grade_project(
+                    Grading(
                         chapter,
                         Path(path),
                         job.seed,
@@ -467,7 +467,7 @@ def _do(job: Job) -> None:
                         earlier=job.earlier,
                         checkpoint=job.checkpoint,
                         optional=job.optional,
-                    )
+                    ).verdict()
                 )
             else:
                 write(PieceRun(chapter, Path(path), job.seed, only, job.whole, job.small, job.tick_s).grade())

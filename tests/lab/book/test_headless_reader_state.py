@@ -24,7 +24,7 @@ from kvlab.course.exercise_interface import exercise
 from kvlab.course.progress import user_state
 from kvlab.course.projects.metrics import Figures
 from kvlab.course.runner.child_process import PieceGone
-from kvlab.course.runner.project_checker import grade_project
+from kvlab.course.runner.project_checker import Grading
 from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, Failure, PieceVerdict
 from kvlab.errors import UserError
 from kvlab.explain.counterexample import Counterexample
@@ -500,7 +500,7 @@ def test_w_opens_a_projects_failure_on_the_board(designer: Reader) -> None:
         assert isinstance(screen, GameScreen)
         assert not designer.context.notice
 
-    designer.gets(grade_project(exercise("too-big"), designer.piece, whole=False), watch)
+    designer.gets(Grading(exercise("too-big"), designer.piece, whole=False).verdict(), watch)
 
 
 @pytest.mark.parametrize("passes", [True, False])

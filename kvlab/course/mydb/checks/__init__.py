@@ -22,9 +22,10 @@ from kvlab.course.mydb.checks import (
 from kvlab.course.mydb.checks.lifecycle import deletes, disk_replacement, membership
 from kvlab.course.mydb.harness import CheckFunction, Harness
 from kvlab.course.mydb.task import EARLIER, Milestone
-from kvlab.course.projects.fuzz_checks import random_runs
-from kvlab.course.projects.harness import CheckFailed, Visit
+from kvlab.course.projects.fuzz_checks import fuzz, seeds_of, with_promises
+from kvlab.course.projects.harness import CheckFailed
 from kvlab.course.projects.project import CheckKind, CheckSpec
+from kvlab.course.projects.step_budget import METER
 
 MODULES = {
     1: [hashmap],
@@ -41,13 +42,13 @@ MODULES = {
 """Where the functions of each step are."""
 
 
-def run_milestone(harness: Harness, milestone: Milestone, *, shrinks: bool) -> None:
-    """Raises CheckFailed."""
+def run_milestone(harness: Harness, milestone: Milestone, index: int) -> None:
+    """Run the milestone's part with this index. Raises CheckFailed."""
     check = harness.task.check_of(milestone)
     if check.trial is CheckKind.RANDOM:
-        _fuzz(harness, check, shrinks)
+        _fuzz(harness, check, index)
     elif milestone.name == EARLIER:
-        _run_earlier_checks(harness)
+        _run_earlier(harness, *harness.task.earlier[index])
     else:
         _function(harness.task.step, milestone.name)(harness)
 
@@ -57,23 +58,23 @@ def _function(step: int, name: str) -> CheckFunction:
     return functions[0]
 
 
-def _run_earlier_checks(harness: Harness) -> None:
-    for chapter, milestone in harness.task.earlier:
-        try:
-            _function(chapter, milestone.name)(harness)
-        except CheckFailed as complaint:
-            complaint.earlier_check = chapter, milestone.rule
-            raise
-        harness.measurement = None  # only one that fails is news
+def _run_earlier(harness: Harness, chapter: int, milestone: Milestone) -> None:
+    try:
+        _function(chapter, milestone.name)(harness)
+    except CheckFailed as complaint:
+        complaint.earlier_check = chapter, milestone.rule
+        raise
+    harness.measurement = None  # only one that fails is news
 
 
-def _fuzz(harness: Harness, check: CheckSpec, shrinks: bool) -> None:
+def _fuzz(harness: Harness, check: CheckSpec, index: int) -> None:
     task = harness.task
     if task.has_siblings:
         clocks.require_contexts(harness)
-    promised = replace(task, promises=task.promises or (cap.chosen_promise(harness),))
-    random_runs(
-        Visit(promised, replace(harness.config, chance="named"), earlier=harness.visit.earlier),
-        check,
-        shrinks=shrinks,
-    )
+    promises = task.promises or (cap.chosen_promise(harness),)
+    config = with_promises(replace(harness.config, chance="named"), promises, check)
+    seeds = seeds_of(harness.visit, check)
+    if fuzz(harness.visit, config, [seeds[index]]) is not None:
+        METER.renew()  # it's enough if a run of another seed decides that promise
+        if undecided := fuzz(harness.visit, config, seeds):
+            raise undecided

@@ -84,7 +84,7 @@ ONLY_TO_WORK = (
     *("course/curriculum.py", "course/workspace_zip.py", "course/mydb/starting_file.py"),
     *("course/projects/harness.py", "course/projects/failure_report.py", "course/projects/hard_workloads.py"),
     *("course/projects/scripted_checks.py", "course/projects/budget_checks.py"),
-    *("course/projects/fuzz_checks.py", "course/projects/interrupted_writes.py"),
+    *("course/projects/fuzz_checks.py", "course/projects/parts.py", "course/projects/interrupted_writes.py"),
     *("design/probes/", "facts/design/", "web/design_pictures/"),
     *("web/stdin_stub.py", "game/validate_case.py", "game/defense/author_report.py"),
 )

@@ -1,0 +1,67 @@
+"""Run the parts of a design's checks in this process, and note how far each one is."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Sequence
+
+import msgspec
+
+from kvlab.course.projects.parts import Part
+from kvlab.course.projects.run_checks import PartRunner
+from kvlab.course.projects.step_budget import METER
+from kvlab.course.verdict import Check, Hotspot
+
+NEWS_S = 0.2
+"""The shortest time between two activities of one part."""
+
+
+class Activity(msgspec.Struct, frozen=True):
+    """How far a running part is."""
+
+    runs: int = 0
+    hotspot: Hotspot | None = None
+
+
+class Executor:
+    """Runs each part when its result is wanted. `verify` raises PieceError if the piece has cheated."""
+
+    def __init__(self, runner: PartRunner, verify: Callable[[], object]) -> None:
+        self.runner, self.verify = runner, verify
+        self.results: dict[str, Check] = {}
+        """By the name of their part. A part that has one doesn't run again."""
+        self.activities: dict[str, Activity] = {}
+
+    def result(self, wanted: Sequence[Part], on_news: Callable[[], object]) -> Check:
+        """Return the result of the first of these parts. Meanwhile, call `on_news` when an activity comes."""
+        part = wanted[0]
+
+        def note(activity: Activity) -> None:
+            self.activities[part.name] = activity
+            on_news()
+
+        if part.name not in self.results:
+            self.results[part.name] = self.run(part, note)
+        return self.results[part.name]
+
+    def run(self, part: Part, tell: Callable[[Activity], object]) -> Check:
+        told_at = time.monotonic()
+
+        def pulse() -> None:
+            nonlocal told_at
+            if time.monotonic() - told_at >= NEWS_S:
+                told_at = time.monotonic()
+                tell(Activity(min(self.runner.random_runs, part.runs), METER.hotspot()))
+
+        with METER.pulsing(pulse):
+            result = self.runner.run(part)
+        self.verify()
+        return result
+
+    def explained(self, part: Part) -> Check:
+        result = self.runner.explained(part)
+        self.verify()
+        return result
+
+    def close(self) -> None:
+        """End all work that no caller waits for."""

@@ -1,0 +1,59 @@
+"""Carry the results of parts over to a text that differs only in its comments and layout."""
+
+from __future__ import annotations
+
+import ast
+import warnings
+from collections.abc import Mapping
+
+from msgspec.structs import replace
+
+from kvlab.course.digests import digest
+from kvlab.course.verdict import Check, PartResults
+from kvlab.explain import violation as v
+from kvlab.world.print_capture import Prints
+
+
+def still_valid(known: PartResults, text: str) -> dict[str, Check]:
+    """Return the results that this text would get too, by the name of their part.
+
+    A failure keeps its old digest, because its trace still has the old lines.
+    """
+    if known.text == text:
+        return dict(known.results)
+    if (lines := _moved_lines(known.text, text)) is None:
+        return {}
+    valid = {}
+    for name, result in known.results.items():
+        found = result.failure.counterexample if result.failure else None
+        if result.passed:
+            valid[name] = replace(result, printed=_moved(result.printed, lines), digest=digest(text))
+        elif result.failure and found and not isinstance(found.violation, v.Crash):  # a crash names lines
+            found = replace(found, printed=_moved(found.printed, lines))
+            valid[name] = replace(result, failure=replace(result.failure, counterexample=found))
+    return valid
+
+
+def _moved_lines(old: str, new: str) -> dict[int, int] | None:
+    """Return the new number of each line with a call. None if the code differs, or such a line was split.
+
+    `same_code` forgives too much for this: an unused import can fail.
+    """
+    try:
+        with warnings.catch_warnings(action="ignore"):  # the checks show them
+            before, after = ast.parse(old), ast.parse(new)
+        if ast.dump(before) != ast.dump(after):
+            return None
+    except (SyntaxError, ValueError, RecursionError):
+        return None
+    lines: dict[int, int] = {}
+    for one, other in zip(ast.walk(before), ast.walk(after), strict=True):
+        if isinstance(one, ast.Call) and isinstance(other, ast.Call):
+            lines.setdefault(one.lineno, other.lineno)
+            if lines[one.lineno] != other.lineno:
+                return None
+    return lines
+
+
+def _moved(printed: Prints, lines: Mapping[int, int]) -> Prints:
+    return replace(printed, lines=tuple(replace(one, line=lines.get(one.line, 0)) for one in printed.lines))

@@ -1,0 +1,147 @@
+"""Run the parts of a design's checks on several cores.
+
+A worker is a fork of the grader, so it has the reader's file and all limits at once. The workers of
+`kvlab fuzz` need half a second to start, which is longer than most milestones take.
+
+Invariant: a worker only saves time. If it can't start, or ends without a result, the grader does its part.
+"""
+
+from __future__ import annotations
+
+import os
+import signal
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from multiprocessing.connection import Connection, Pipe, wait
+from typing import NoReturn
+
+from kvlab.course.projects.parts import Part
+from kvlab.course.runner.executor import Activity, Executor
+from kvlab.course.verdict import Check
+
+
+@dataclass
+class _Worker:
+    pid: int
+    connection: Connection
+    part: Part | None = None
+    """What it's running now."""
+
+
+class WorkerPool(Executor):
+    """While you wait for one part, the other workers run those that you'll want later."""
+
+    def __init__(self, here: Executor, size: int, *, whole: bool, current: str) -> None:
+        """`whole`: parts after a failure are wanted too. `current`: the milestone that the reader is at."""
+        super().__init__(here.runner, here.verify)
+        self._here, self._whole, self._current = here, whole, current
+        self._workers: list[_Worker] = []
+        self._given: dict[Part, _Worker] = {}
+        with suppress(OSError):
+            for _ in range(size):
+                self._workers.append(self._fork())
+
+    def result(self, wanted: Sequence[Part], on_news: Callable[[], object]) -> Check:
+        part = wanted[0]
+        while part.name not in self.results:
+            self._give_work(wanted)
+            if not self._workers or (part in self._given and self._given[part] not in self._workers):
+                return super().result(wanted, on_news)
+            self._receive()
+            on_news()
+        return self.results[part.name]
+
+    def explained(self, part: Part) -> Check:
+        """Ask the worker that has found the failure, because it still has the run."""
+        worker = self._given.get(part)
+        if not self._whole:
+            for other in [one for one in self._workers if one is not worker]:
+                self._end(other)
+        while worker in self._workers and worker.part is not None:
+            self._receive()
+        if worker in self._workers:
+            with suppress(EOFError, OSError):
+                worker.connection.send((part, True))
+                check: Check = worker.connection.recv()
+                return check
+            self._end(worker)
+        return super().explained(part)
+
+    def close(self) -> None:
+        for worker in [*self._workers]:
+            self._end(worker)
+
+    def _give_work(self, wanted: Sequence[Part]) -> None:
+        idle = [worker for worker in self._workers if worker.part is None]
+        for worker, part in zip(idle, self._by_urgency(wanted), strict=False):
+            worker.part, self._given[part] = part, worker
+            with suppress(OSError):  # it has ended, and `_receive` will notice that
+                worker.connection.send((part, False))
+
+    def _by_urgency(self, wanted: Sequence[Part]) -> list[Part]:
+        """Return the parts to begin. The reader's current milestone comes early, because it will likely fail.
+
+        After the chapter's own milestones, the long parts come early. So all workers end at about one time.
+        """
+        first, waiting = wanted[0], []
+        for part in wanted:
+            result = self.results.get(part.name)
+            if result is None and part not in self._given:
+                waiting.append(part)
+            elif result is not None and not result.passed and not self._whole:
+                break
+        if first.is_own:
+            return sorted(waiting, key=lambda part: (part != first, not self._is_current(part)))
+        return sorted(waiting, key=lambda part: (part != first, -part.runs))
+
+    def _is_current(self, part: Part) -> bool:
+        return part.is_own and part.group == self._current
+
+    def _receive(self) -> None:
+        busy = [(worker, worker.part) for worker in self._workers if worker.part is not None]
+        ready = wait([worker.connection for worker, _ in busy])
+        for worker, part in busy:
+            if worker.connection not in ready:
+                continue
+            try:
+                news = worker.connection.recv()
+            except (EOFError, OSError):
+                self._end(worker)
+                continue
+            if isinstance(news, Activity):
+                self.activities[part.name] = news
+            else:
+                self.results[part.name], worker.part = news, None
+
+    def _end(self, worker: _Worker) -> None:
+        self._workers.remove(worker)
+        os.kill(worker.pid, signal.SIGKILL)
+        os.waitpid(worker.pid, 0)
+        worker.connection.close()
+
+    def _fork(self) -> _Worker:
+        ours, theirs = Pipe()
+        if (pid := os.fork()) == 0:
+            for connection in (ours, *(worker.connection for worker in self._workers)):
+                connection.close()  # or a worker would never notice that the grader has ended
+            _serve(self._here, theirs)
+        theirs.close()
+        return _Worker(pid, ours)
+
+
+def _serve(here: Executor, connection: Connection) -> NoReturn:
+    """Any error ends the worker. The grader then runs that part itself, and reports the same error."""
+
+    def tell(activity: Activity) -> None:
+        try:
+            connection.send(activity)
+        except OSError:  # this runs inside the reader's code, which might catch it
+            os._exit(1)
+
+    try:
+        while True:
+            part, explains = connection.recv()
+            connection.send(here.explained(part) if explains else here.run(part, tell))
+    finally:
+        os._exit(1)

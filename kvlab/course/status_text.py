@@ -1,0 +1,47 @@
+"""Say how far the running checks of a design are, and why they are slow."""
+
+from __future__ import annotations
+
+from kvlab.course.verdict import Check, CheckOutcome, CheckStatus, Hotspot
+from kvlab.explain import violation as v
+from kvlab.explain.counterexample import Counterexample
+
+TRACING = "Looking for the lines that led to this ..."
+SHRINKING = "A random run has failed. Making it short enough to read ..."
+
+
+def so_far(status: CheckStatus, *, is_mydb: bool) -> str:
+    noun = "milestones" if is_mydb else "checks"
+    if status.passed == status.total:
+        return f"All {status.total} {noun} pass."
+    if is_mydb and 0 < status.own <= status.passed == len(status.outcomes):
+        return f"This chapter's own {status.own} milestones pass. The long ones are left."
+    return f"{status.passed} of {status.total} {noun} pass so far."
+
+
+def now_checking(status: CheckStatus) -> str:
+    """Return the label for the rule that is being checked."""
+    if len(status.outcomes) == status.total:
+        return "Now the optional one"
+    return f"Now checking ({status.runs_done} of {status.runs} done)" if status.runs > 1 else "Now checking"
+
+
+def about_hotspot(hotspot: Hotspot) -> str:
+    times = "once" if hotspot.calls == 1 else f"{hotspot.calls:,} times"
+    steps = f"{hotspot.steps / 1_000_000:,.0f} million"
+    return f"Why it's slow: your `{hotspot.function}` ran {times}, for {steps} steps."
+
+
+def progress_bar(status: CheckStatus) -> str:
+    signs = {CheckOutcome.PASSED: "#", CheckOutcome.NOT_TRIED: "."}
+    return f"[{''.join(signs.get(outcome, 'x') for outcome in status.outcomes):.<{status.total}}]"
+
+
+def has_final_headline(found: Counterexample) -> bool:
+    """Return whether the trace will leave this headline as it is."""
+    return not found.is_random and not isinstance(found.violation, v.FailedExpectation | v.BrokenPromise)
+
+
+def while_tracing(check: Check) -> str:
+    found = check.failure and check.failure.counterexample
+    return SHRINKING if found and found.is_random else TRACING
