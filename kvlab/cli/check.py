@@ -15,23 +15,24 @@ from kvlab.cli.options import FILE
 from kvlab.cli.progress.find_workspace import your_workspace
 from kvlab.cli.progress.next_step import way_after
 from kvlab.cli.progress.start_mydb import opened
+from kvlab.cli.terminal.check_status import showing_progress
 from kvlab.cli.terminal.output import no_piece, not_written, say, show_lines
 from kvlab.course import verdict_json, workspace
 from kvlab.course.exercise_interface import Exercise, ProjectExercise, exercise, scenario_in
 from kvlab.course.milestone_text import shows_task
 from kvlab.course.mydb import checkpoints
 from kvlab.course.mydb.starting_file import earlier_text
-from kvlab.course.mydb.task import Task
 from kvlab.course.progress import current_exercise
 from kvlab.course.projects.project import MYDB_STEPS
 from kvlab.course.released_files import checks_named
-from kvlab.course.runner.child_process import Report, check_piece, ignore
-from kvlab.course.verdict import Check, CheckOutcome, PieceVerdict
-from kvlab.course.verdict_text import Line, list_line, next_steps, verdict_lines
+from kvlab.course.runner.child_process import check_piece, usable_cores
+from kvlab.course.runner.result_cache import Caching
+from kvlab.course.verdict import PieceVerdict
+from kvlab.course.verdict_text import ROWS, Line, next_steps, verdict_lines
 from kvlab.errors import KvlabError, UserError
 from kvlab.explain.text.report import TO_PLAY
 from kvlab.script.debugger import KEYS, Quit
-from kvlab.text.textfile import pinned
+from kvlab.text.textfile import pinned, read_text
 from kvlab.text.wrapping import short_path, width, with_command
 
 NAME_MAX = 16
@@ -121,7 +122,8 @@ def check_command(
             raise UserError("--pdb and --play are two debuggers. Leave out one of them")
         if debugged:
             sys.exit(0 if _debug(of, path, seed, only, whole, earlier_text(mine, of), lines_of) else 1)
-        with showing_progress(of, only) as report:
+        is_autograded = bool(junit or gradescope)
+        with showing_progress(of, partial(_before_the_trace, lines_of)) as report:
             verdict = check_piece(
                 of,
                 path,
@@ -131,7 +133,9 @@ def check_command(
                 report=report,
                 earlier=earlier_text(mine, of),
                 checkpoint=checkpoints.load(mine, of),
-                optional=not (junit or gradescope),  # its time would count against the limit of a grade
+                optional=not is_autograded,  # its time would count against the limit of a grade
+                cores=1 if is_autograded else usable_cores(),
+                caching=_caching(is_reported=reported, play=play),
             )
         of_the_starter, is_fit = _proofread(of, seed) if piece and not only else ([], True)
     except KvlabError as error:
@@ -260,28 +264,17 @@ def saved_failure(of: Exercise, verdict: PieceVerdict, folder: Path) -> str:
     return f"kvlab run {shlex.quote(str(short_path(file)))} --world sim{mine}"
 
 
-@contextlib.contextmanager
-def showing_progress(of: Exercise, only: Sequence[str] = ()) -> Iterator[Report]:
-    """On a terminal, list a project's checks as they end. The verdict then takes their place."""
-    if not isinstance(of, ProjectExercise) or not sys.stderr.isatty():
-        yield ignore
-        return
-    from rich.console import Console
-    from rich.live import Live
-    from rich.text import Text
+def _before_the_trace(lines_of: Callable[..., list[Line]], verdict: PieceVerdict) -> list[Line]:
+    """Make room for the whole report, so the terminal scrolls now, and not while you read."""
+    lines = lines_of(verdict, tracing=True)
+    return lines if shows_task(verdict) else lines + [("", "")] * (ROWS + 1 - len(lines))
 
-    total = f"{len(only) or of.points} checks"
-    if isinstance(of.project, Task) and not only:
-        total = f"{len(of.project.required)} milestones"
 
-    def report(done: Sequence[Check]) -> None:
-        done = [check for check in done if check.name and check.outcome is not CheckOutcome.NOT_TRIED]
-        lines = [line for check in done for line in list_line(check, width())]
-        lines.append((f"  {len(done)} of {total} are done ...", "dim"))
-        live.update(Text("\n").join(Text(*line) for line in lines[1 - live.console.height :]), refresh=True)
-
-    with Live(console=Console(stderr=True), auto_refresh=False, transient=True) as live:
-        yield report
+def _caching(*, is_reported: bool, play: bool) -> Caching:
+    """An autograder may read only the exit code. So without a terminal, no stored result is trusted."""
+    if is_reported:
+        return Caching.OFF
+    return Caching.REUSE if play or sys.stdout.isatty() else Caching.REFRESH
 
 
 def _debug(
@@ -304,10 +297,13 @@ def _debug(
     passed = False
     if isinstance(of, ProjectExercise):
         with pinned(filter(Path.is_file, [path])):  # you may save the file while the debugger waits
-            with showing_progress(of, only) as report:
+            # Here a breakpoint does nothing, but in the other commands it fails a check.
+            may_stop = any(word in read_text(path) for word in ("breakpoint", "pdb"))
+            caching = Caching.OFF if may_stop else Caching.REUSE
+            with showing_progress(of) as report:
                 verdict = check_piece(
                     of, path, seed=seed, only=only, whole=whole, report=report, earlier=earlier,
-                    skips_breakpoints=True,
+                    skips_breakpoints=True, cores=usable_cores(), caching=caching,
                 )  # fmt: skip
             show_lines(lines_of(verdict))
             debug_design(of, verdict)

@@ -14,12 +14,12 @@ import click
 import msgspec
 from msgspec.structs import replace
 
-from kvlab.cli.check import saved_failure, showing_progress, way_to_the_board
+from kvlab.cli.check import saved_failure, way_to_the_board
 from kvlab.cli.progress.choose_track import ask_once
 from kvlab.cli.progress.find_workspace import offer_a_workspace, reader_in, your_workspace
 from kvlab.cli.progress.next_step import way_lines
 from kvlab.cli.progress.start_mydb import origin_and_choice
-from kvlab.cli.terminal import keyboard
+from kvlab.cli.terminal import check_status, keyboard
 from kvlab.cli.terminal.output import no_piece, say, show_lines
 from kvlab.cli.workspace_commands import show_fitting_hint, show_hint, solution_command
 from kvlab.course.curriculum import TRACK, Step, Stop, Way, stop_of, stop_of_code
@@ -29,8 +29,9 @@ from kvlab.course.mydb import starting_file
 from kvlab.course.mydb.task import Task
 from kvlab.course.progress import current_exercise
 from kvlab.course.projects.project import MYDB_STEPS
+from kvlab.course.runner.result_cache import Caching
 from kvlab.course.runner.watcher import LOOK_S, PieceWatcher
-from kvlab.course.verdict import CheckOutcome, PieceVerdict
+from kvlab.course.verdict import CheckOutcome, CheckStatus, PieceVerdict
 from kvlab.course.verdict_text import ROWS, Line, colored, next_steps, verdict_lines
 from kvlab.course.workspace import Workspace
 from kvlab.errors import listed
@@ -53,6 +54,8 @@ class Progress(msgspec.Struct, frozen=True):
     """The piece is that of a case or of mydb, and the reader hasn't changed it."""
     origin: str = ""
     """What a file of mydb began as."""
+    is_tracing: bool = False
+    """The failure has no trace yet, so the keys have to wait."""
 
     @property
     def is_mydb(self) -> bool:
@@ -142,8 +145,17 @@ class Progress(msgspec.Struct, frozen=True):
             yield from intro
             rows -= len(intro)
         again = f"kvlab check {self.chapter.key}"
-        yield from verdict_lines(self.verdict, again, whole=whole, folded=folded, columns=columns, rows=rows)
-        yield from self._end(columns)
+        yield from verdict_lines(
+            self.verdict,
+            again,
+            whole=whole,
+            folded=folded,
+            columns=columns,
+            rows=rows,
+            tracing=self.is_tracing,
+        )
+        if not self.is_tracing:
+            yield from self._end(columns)
 
     def _end(self, columns: int) -> Iterator[Line]:
         yield "", ""
@@ -260,7 +272,7 @@ def _watch(watcher: PieceWatcher) -> Stop | None:
     """Show a verdict after each save, and follow the keys. Return the step to go on with, or None."""
     now: Progress | None = None
     missing = False
-    while True:
+    while not watcher.is_closed:
         was_missing, missing = missing, not watcher.piece.is_file()
         if missing and not was_missing:
             say(
@@ -299,11 +311,14 @@ def _watch(watcher: PieceWatcher) -> Stop | None:
         elif key == "w":
             now = replace(now, verdict=replace(now.verdict, is_begun=True))
             _show(now, watcher.piece)
-        elif key in ("\n", "a"):
-            now = _checked(watcher, whole=key == "a")
+        elif key == "a":
+            now = _checked(watcher, whole=True)
+        elif key == "\n":
+            now = _checked(watcher, caching=Caching.REFRESH)
         else:
             _show_text(key, watcher.workspace, now)
             show_lines([("", ""), now.keys_line])
+    return None
 
 
 def _show_text(key: str, mine: Workspace, now: Progress) -> None:
@@ -319,31 +334,56 @@ def _show_text(key: str, mine: Workspace, now: Progress) -> None:
         solution_command.main([str(of.found_by)], standalone_mode=False)
 
 
-def _checked(watcher: PieceWatcher, *, whole: bool = False) -> Progress | None:
+def _checked(
+    watcher: PieceWatcher, *, whole: bool = False, caching: Caching = Caching.REUSE
+) -> Progress | None:
     """Check the piece, and show the verdict. None: the file has changed in the meantime."""
-    mine, of = watcher.workspace, watcher.chapter
-    click.echo(f"checking {of.piece} ...")
-    with showing_progress(of) as report:
-        verdict = watcher.check(whole=whole, report=report)
+    of = watcher.chapter
+
+    def early(verdict: PieceVerdict) -> list[Line]:
+        return _screen(replace(_progress(watcher, verdict), is_tracing=True), watcher.piece)
+
+    def report(status: CheckStatus) -> None:
+        show(status)
+        if keyboard.peek() in ("q", keyboard.END):
+            watcher.close()
+
+    if check_status.is_shown(of):
+        click.clear()  # so you don't take the last verdict for that of this save
+    else:
+        click.echo(f"checking {of.piece} ...")
+    with check_status.showing_progress(
+        of, early, "If you save again, it starts over. To quit, press q."
+    ) as show:
+        verdict = watcher.check(whole=whole, report=report, caching=caching)
     if verdict is None:
         return None
+    now = _progress(watcher, verdict)
+    if now.is_project:
+        now = replace(now, replay=saved_failure(of, verdict, watcher.workspace.folder))
+    _show(now, watcher.piece, whole=whole)
+    return now
+
+
+def _progress(watcher: PieceWatcher, verdict: PieceVerdict) -> Progress:
+    mine, of = watcher.workspace, watcher.chapter
     you = Reader(mine)
     here = stop_of(of.key, "build", you.noted)
     way = None if here is None else replace(you.way(here), is_done=verdict.passed)
     if not verdict.passed and stop_of_code(of.key, you.noted) is None:
         way = None  # code of the other track is no step that waits for you
-    if isinstance(of, ProjectExercise):
-        replay, is_starter = saved_failure(of, verdict, mine.folder), not mine.has_begun(of)
-        now = Progress(of, verdict, way, replay=replay, is_starter=is_starter and bool(of.project.starter))
-        if now.is_mydb:
-            now = replace(now, origin=origin_and_choice(mine, of))
-    else:
-        now = Progress(of, verdict, way, mine.built())
-    _show(now, watcher.piece, whole=whole)
-    return now
+    if not isinstance(of, ProjectExercise):
+        return Progress(of, verdict, way, mine.built())
+    now = Progress(of, verdict, way, is_starter=bool(of.project.starter) and not mine.has_begun(of))
+    return replace(now, origin=origin_and_choice(mine, of)) if now.is_mydb else now
+
+
+def _screen(now: Progress, piece: Path, *, whole: bool = False) -> list[Line]:
+    rows = shutil.get_terminal_size().lines if sys.stdout.isatty() else None
+    return now.screen(piece, whole=whole, columns=width(), rows=rows)
 
 
 def _show(now: Progress, piece: Path, *, whole: bool = False) -> None:
+    lines = _screen(now, piece, whole=whole)
     click.clear()
-    rows = shutil.get_terminal_size().lines if sys.stdout.isatty() else None
-    show_lines(now.screen(piece, whole=whole, columns=width(), rows=rows))
+    show_lines(lines)

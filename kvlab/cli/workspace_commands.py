@@ -11,12 +11,12 @@ from pathlib import Path
 
 import click
 
-from kvlab.cli.check import showing_progress
 from kvlab.cli.options import FOLDER
 from kvlab.cli.progress.choose_track import choose, track_option
 from kvlab.cli.progress.find_workspace import your_workspace
 from kvlab.cli.progress.next_step import way_lines
 from kvlab.cli.progress.start_mydb import opened, origin_and_choice
+from kvlab.cli.terminal.check_status import showing_progress
 from kvlab.cli.terminal.output import no_piece, say, show_lines
 from kvlab.course import workspace
 from kvlab.course.chapters import ExerciseHint, chapters
@@ -29,12 +29,14 @@ from kvlab.course.exercise_interface import (
     exercises,
 )
 from kvlab.course.milestone_text import task_lines
-from kvlab.course.mydb import starting_file
+from kvlab.course.mydb import checkpoints, starting_file
 from kvlab.course.mydb.task import Milestone, Task
 from kvlab.course.progress import current_exercise, user_state
 from kvlab.course.progress.file import PROGRESS
 from kvlab.course.projects.project import CASES, MYDB_STEPS, OURS, find
 from kvlab.course.projects.starters import copied
+from kvlab.course.runner.child_process import check_piece, usable_cores
+from kvlab.course.runner.result_cache import Caching
 from kvlab.course.workspace import Workspace
 from kvlab.course.workspace_zip import unpack
 from kvlab.design.examples import DAYS, EXAMPLES, UNFINISHED, day_text, example
@@ -198,13 +200,20 @@ def show_hint(
 def _fitting_hints(mine: Workspace, of: Exercise) -> tuple[list[ExerciseHint], Milestone | None]:
     """Check the file to find the part that you're stuck in. For mydb, also return the milestone."""
     from kvlab.course.runner import choose_hint  # slow to import
-    from kvlab.course.runner.child_process import check_piece
 
     if isinstance(of, ProjectExercise) and isinstance(of.project, Task):
         with showing_progress(of) as report:
-            milestone = choose_hint.milestone_to_help_with(
-                check_piece(of, mine.piece(of), whole=False, report=report)
+            verdict = check_piece(
+                of,
+                mine.piece(of),
+                whole=False,
+                report=report,
+                earlier=starting_file.earlier_text(mine, of),
+                checkpoint=checkpoints.load(mine, of),
+                cores=usable_cores(),
+                caching=Caching.REUSE,
             )
+        milestone = choose_hint.milestone_to_help_with(verdict)
         return of.project.tips(milestone.name), milestone
     if choose_hint.depend_on_verdict(of) and mine.has_begun(of):
         return choose_hint.hints_for(of, check_piece(of, mine.piece(of))), None

@@ -4,7 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from msgspec.structs import replace
+
 from kvlab.course.projects.measurement_text import bar_lines, ring_lines
+from kvlab.course.status_text import has_final_headline, while_tracing
 from kvlab.course.verdict import Check, Measurement
 from kvlab.explain.counterexample import Counterexample
 from kvlab.explain.text.report import BLANK, COLUMNS, Role, Row, opening_rows, report_rows, timeline_rows
@@ -44,6 +47,16 @@ def counterexample_lines(check: Check, columns: int, rows: int | None) -> list[t
         advice = f"This run has {length} lines. If you run only this check, kvlab shortens and explains it."
         lines += map(Row, wrapped(advice, columns=columns).splitlines())
     return in_color(lines)
+
+
+def lines_before_the_trace(check: Check, columns: int) -> list[tuple[str, str]]:
+    """Return the first lines of `counterexample_lines`, as far as the trace can't change them."""
+    found = check.failure.counterexample if check.failure else None
+    rows = []
+    if found is not None and has_final_headline(found):
+        rows = opening_rows(replace(found, notes=()), min(columns, COLUMNS))
+    waiting = wrapped(while_tracing(check), columns=columns).splitlines()
+    return [*in_color([*rows, BLANK]), *((line, "dim") for line in waiting)]
 
 
 def in_color(rows: Sequence[Row]) -> list[tuple[str, str]]:

@@ -6,6 +6,8 @@ from kvlab.course.verdict import Check, CheckOutcome, CheckStatus, Hotspot
 from kvlab.explain import violation as v
 from kvlab.explain.counterexample import Counterexample
 
+MANY_CALLS = 1000
+SHOWN_FROM_S = 2
 TRACING = "Looking for the lines that led to this ..."
 SHRINKING = "A random run has failed. Making it short enough to read ..."
 
@@ -28,8 +30,17 @@ def now_checking(status: CheckStatus) -> str:
 
 def about_hotspot(hotspot: Hotspot) -> str:
     times = "once" if hotspot.calls == 1 else f"{hotspot.calls:,} times"
-    steps = f"{hotspot.steps / 1_000_000:,.0f} million"
-    return f"Why it's slow: your `{hotspot.function}` ran {times}, for {steps} steps."
+    steps = f"about {(hotspot.steps - hotspot.calls) / 1_000_000:,.0f} million"
+    said = f"Why it's slow: your `{hotspot.function}` ran {times}, with {steps} turns of its loops."
+    if hotspot.steps < 2 * hotspot.calls:
+        said = f"Why it's slow: your `{hotspot.function}` ran {times}."
+    if hotspot.calls < MANY_CALLS:
+        return said
+    return f"{said} Can you call it less often, or remember its results?"
+
+
+def elapsed(seconds: float) -> str:
+    return f" {int(seconds)} s" if seconds >= SHOWN_FROM_S else ""
 
 
 def progress_bar(status: CheckStatus) -> str:

@@ -14,10 +14,11 @@ from itertools import takewhile
 
 from kvlab.course import milestone_text
 from kvlab.course.chapters import Part, chapter
-from kvlab.course.counterexample_text import counterexample_lines, in_color
+from kvlab.course.counterexample_text import counterexample_lines, in_color, lines_before_the_trace
 from kvlab.course.exercise_interface import Exercise, ProjectExercise, label
 from kvlab.course.mydb.task import Task
 from kvlab.course.projects.measurement_text import in_words, measurement_lines
+from kvlab.course.status_text import about_hotspot
 from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, Failure, Key, PieceVerdict
 from kvlab.explain.text import report
 from kvlab.fuzz.report import narrowed
@@ -71,11 +72,13 @@ def verdict_lines(
     piece: str = "",
     rows: int = ROWS,
     brief: bool = False,
+    tracing: bool = False,
 ) -> list[Line]:
     """Format a verdict. `again`: the command to run it again. `whole`: show every failure, not only the
     first. `folded`: leave out the list of checks, because there's no room for it. `piece`: the file, if it
     isn't the one in the reader's workspace. `rows`: the room for a project's verdict. `brief`: with
-    `whole`, each report of a design still has to fit into that room."""
+    `whole`, each report of a design still has to fit into that room.
+    `tracing`: its failure has no trace yet."""
     title = f"{label(verdict.chapter)}: {verdict.title}"
     lines: list[Line] = [(title, "bold"), ("", "")]
     if verdict.broken:
@@ -86,7 +89,7 @@ def verdict_lines(
         command = with_command("again    ", again, columns) if again else ""
         return [*lines, ("", ""), *colored(command)]
     if isinstance(verdict.chapter, str) and verdict.first is not None and not whole:
-        return _first_failure_of_a_design(verdict, title, again, columns, rows)
+        return _first_failure_of_a_design(verdict, title, again, columns, rows, tracing=tracing)
     if verdict.current is not None and verdict.first is not None:
         where = (
             milestone_text.REGRESSED
@@ -137,7 +140,7 @@ def _heading(check: Check, columns: int) -> list[Line]:
 
 
 def _first_failure_of_a_design(
-    verdict: PieceVerdict, title: str, again: str, columns: int, rows: int
+    verdict: PieceVerdict, title: str, again: str, columns: int, rows: int, *, tracing: bool
 ) -> list[Line]:
     """The prints stand above the report, so that its rows are the last ones on the screen."""
     check = verdict.first
@@ -149,13 +152,16 @@ def _first_failure_of_a_design(
     state = next((one for one in states if len(f"{title}  {one}") <= room), states[-1])
     gap = room - len(title) - len(state)
     heading = [(f"{title}{' ' * gap}{state}", "")] if gap > 1 else [(title, ""), (state, "")]
+    slow = colored(wrapped(about_hotspot(verdict.hotspot), columns=room), "yellow") if verdict.hotspot else []
     if milestone_text.shows_task(verdict):
-        return [*prints, *heading, *milestone_text.next_lines(verdict, room)]
+        return [*prints, *heading, *milestone_text.next_lines(verdict, room), *slow]
     above = wrapped(milestone_text.above_a_report(verdict), columns=room)
     heading += colored(above, "yellow" if verdict.has_regressed else "")
     if found is None:
         return [*heading, ("", ""), *failure_lines(check, "", verdict.seed, columns)]
-    return [*prints, *heading, *counterexample_lines(check, columns, rows - len(heading))]
+    if tracing:
+        return [*prints, *heading, *lines_before_the_trace(check, columns)]
+    return [*prints, *heading, *counterexample_lines(check, columns, rows - len(heading) - len(slow)), *slow]
 
 
 def _states(verdict: PieceVerdict, check: Check, again: str, *, has_prints: bool) -> Iterator[str]:
@@ -214,6 +220,8 @@ def _notes(verdict: PieceVerdict, explained: int, whole: bool, folded: bool, col
         yield f"{chapter(verdict.chapter).older}.", ""
     if folded and verdict.passed:
         yield from ((in_words(check.measurement), "") for check in verdict.checks if check.measurement)
+    if verdict.hotspot:
+        yield about_hotspot(verdict.hotspot), "yellow"
     if verdict.measured:
         yield MEASURED.format_map(verdict.measured), ""
     if verdict.like_starter:

@@ -14,6 +14,8 @@ from contextlib import contextmanager
 END = "\x04"
 """Ctrl-D, or the end of the input."""
 
+_typed_ahead: list[str] = []
+
 
 @contextmanager
 def single_keys() -> Iterator[None]:
@@ -37,6 +39,17 @@ def pressed(seconds: float) -> str:
 
     "": none, or one that has no character. Bytes that aren't UTF-8 become U+FFFD.
     """
+    return _typed_ahead.pop() if _typed_ahead else _read(seconds)
+
+
+def peek() -> str:
+    """Return the last key that was pressed on a terminal, and keep it for `pressed`."""
+    if sys.stdin.isatty() and (key := _read(0)):
+        _typed_ahead[:] = [key]
+    return "".join(_typed_ahead)
+
+
+def _read(seconds: float) -> str:
     if not select.select([sys.stdin], [], [], seconds)[0]:
         return ""
     if sys.stdin.isatty():
@@ -54,5 +67,6 @@ def pressed(seconds: float) -> str:
 
 def forget_keys() -> None:
     """Drop the keys that were pressed, but not read."""
+    _typed_ahead.clear()
     if sys.stdin.isatty():
         termios.tcflush(sys.stdin, termios.TCIFLUSH)

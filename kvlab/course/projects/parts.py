@@ -16,7 +16,7 @@ from kvlab.course.projects.project import CheckKind, CheckSpec, Project
 from kvlab.course.verdict import Hotspot
 from kvlab.fuzz.search import runs_per_seed
 
-SLOW_STEPS = 5_000_000
+SLOW_STEPS = 10_000_000
 """The steps of a hotspot from which we mention it."""
 
 

@@ -13,27 +13,34 @@ import tempfile
 import threading
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
-from typing import TypeVar
 
 import msgspec
 
 from kvlab.course.exercise_interface import Exercise, ProjectExercise, unchecked
 from kvlab.course.pieces import loader
-from kvlab.course.verdict import Check, Checkpoint, Ending, Failure, PieceVerdict
+from kvlab.course.runner.answer_file import AnswerReader
+from kvlab.course.runner.result_cache import Caching, ResultCache
+from kvlab.course.verdict import Check, Checkpoint, CheckStatus, Ending, Failure, PieceVerdict
 from kvlab.errors import KvlabError, UserError
 from kvlab.usercode.load_file import PieceFailed
 from kvlab.usercode.loop_guard import TICK_S
 from kvlab.world.child_imports import same_imports
 
 MEMORY_MB = 1024
-REPORT_S = 0.1
+REPORT_S = 0.01
+CORES_MAX = 4
+"""The most for one design. Each may use MEMORY_MB, and more would only wait for the fuzzer's three seeds."""
 
-T = TypeVar("T")
-Report = Callable[[Sequence[Check]], None]
-"""Gets the checks that are done so far, every REPORT_S seconds, in a thread of its own."""
+Report = Callable[[CheckStatus], None]
+"""Gets the latest status every REPORT_S seconds, in a thread of its own."""
 
 
-def ignore(_: Sequence[Check]) -> None:
+def usable_cores() -> int:
+    cores = len(os.sched_getaffinity(0)) if sys.platform == "linux" else os.cpu_count()
+    return min(cores or 1, CORES_MAX)
+
+
+def ignore(_: CheckStatus) -> None:
     """The Report of a caller that only waits."""
 
 
@@ -58,6 +65,8 @@ class GraderOutput(msgspec.Struct, frozen=True):
     """Where the code was when its time was up. None: the process never began its job."""
     code: int = 0
     """Its exit code, or minus the signal that ended it."""
+    results: dict[str, Check] = {}
+    """Of the parts of a design's checks, also if it was killed."""
 
 
 def patience_s(limit_s: float) -> float:
@@ -89,14 +98,14 @@ class GraderProcess:
         """
         self._used = True
         with self._stderr as stderr, tempfile.TemporaryDirectory(prefix="kvlab-check-") as folder:
-            answer, traceback = Path(folder, "answer"), Path(folder, "traceback")
             sign, wait_s = secrets.token_hex(16), patience_s(limit_s)
+            answer, traceback = AnswerReader(Path(folder, "answer"), sign), Path(folder, "traceback")
             whole = {**job, "folder": folder, "seconds": limit_s, "wait_s": wait_s, "sign": sign}
             # With a timeout of its own, `communicate` would look only every 50 ms whether it has ended.
             deadline = threading.Timer(wait_s + 5, self.kill)
             try:
                 deadline.start()
-                with _reporting(report, answer, sign):
+                with _reporting(report, answer):
                     self._process.communicate(msgspec.json.encode(whole), timeout=None)
             finally:
                 deadline.cancel()
@@ -105,9 +114,9 @@ class GraderProcess:
             stderr.seek(max(0, stderr.seek(0, os.SEEK_END) - 4000))
             words = "\n".join(stderr.read().decode(errors="replace").strip().splitlines()[-5:])
             where = traceback.read_text(encoding="utf-8", errors="replace") if traceback.exists() else None
-            return GraderOutput(
-                tuple(_signed(answer, sign, PieceVerdict)), words, where, self._process.returncode
-            )
+            answer.read_on()
+            code = self._process.returncode
+            return GraderOutput(tuple(answer.verdicts), words, where, code, answer.results)
 
     def kill(self) -> None:
         """End the process, and all that it started. Any thread may call this."""
@@ -129,12 +138,13 @@ def run(job: dict[str, object], limit_s: float) -> GraderOutput:
 
 
 @contextlib.contextmanager
-def _reporting(report: Report | None, answer: Path, sign: str) -> Iterator[None]:
+def _reporting(report: Report | None, answer: AnswerReader) -> Iterator[None]:
     ended = threading.Event()
 
     def look() -> None:
         while report is not None and not ended.wait(REPORT_S):
-            report(list(_signed(answer, sign, Check)))
+            answer.read_on()
+            report(answer.status)
 
     thread = threading.Thread(target=look, daemon=True)
     thread.start()
@@ -143,16 +153,6 @@ def _reporting(report: Report | None, answer: Path, sign: str) -> Iterator[None]
     finally:
         ended.set()
         thread.join()
-
-
-def _signed(answer: Path, sign: str, kind: type[T]) -> Iterator[T]:
-    """Read the verdicts, or the single checks, that the grader itself has written."""
-    if not answer.exists():
-        return
-    for line in answer.read_bytes().splitlines():
-        if line.startswith(sign.encode()):
-            with contextlib.suppress(msgspec.MsgspecError):
-                yield msgspec.json.decode(line[len(sign) :], type=kind)
 
 
 def check_piece(
@@ -171,20 +171,31 @@ def check_piece(
     checkpoint: Checkpoint | None = None,
     optional: bool = True,
     skips_breakpoints: bool = False,
+    cores: int = 1,
+    caching: Caching = Caching.OFF,
 ) -> PieceVerdict:
     """Check one piece in a new process, or in this one. Raises PieceGone, or KvlabError if it has a bug.
 
     Only a project takes long enough for a `report`. Without `whole`, it ends at its first failure.
     `earlier` is the text that a file of mydb has begun as. `checkpoint` and `optional`: see `Grading`.
     With `skips_breakpoints`, a breakpoint() does nothing. Otherwise, it fails its check.
+    Only a design uses `cores` and `caching`. For a grade, leave both as they are.
     """
     limit_s = limit_s or chapter.limit_s
     job: dict[str, object] = {
         "chapter": chapter.found_by, "pieces": [str(piece)], "seed": seed, "only": [list(only)],
         "megabytes": memory_mb, "whole": whole, "tick_s": tick_s, "earlier": earlier,
         "skips_breakpoints": skips_breakpoints, "checkpoint": checkpoint, "optional": optional,
+        "cores": cores,
     }  # fmt: skip
-    empty = unchecked(chapter, piece, seed)
+    empty, cache = unchecked(chapter, piece, seed), None
+    is_usual = optional and not (whole or only)
+    if isinstance(chapter, ProjectExercise) and caching is not Caching.OFF:
+        with contextlib.suppress(OSError):  # the grader says what is wrong with the file
+            cache = ResultCache(chapter, piece, seed, earlier, caching)
+            job["known"] = cache.parts
+    if cache and is_usual and (stored := cache.verdict(checkpoint)):
+        return stored
     try:
         if isinstance(chapter, ProjectExercise):
             output = (process or GraderProcess()).run(job, limit_s, report)
@@ -194,7 +205,10 @@ def check_piece(
         return _with_accident(empty, f"the system refused what the checks need: {error.strerror}")
     if not piece.is_file():
         raise PieceGone(f"{piece} isn't there any more. Put it back, and check it again")
-    return output.verdicts[0] if output.verdicts else _unfinished(empty, output, limit_s)
+    verdict = output.verdicts[0] if output.verdicts else _unfinished(empty, output, limit_s)
+    if cache:
+        cache.store(output.results, verdict if is_usual else None)
+    return verdict
 
 
 def _unfinished(empty: PieceVerdict, output: GraderOutput, limit_s: float) -> PieceVerdict:

@@ -19,6 +19,7 @@ import math
 import os
 import signal
 import sys
+import tempfile
 import time
 import traceback
 import warnings
@@ -36,7 +37,7 @@ from kvlab import errors
 from kvlab.course import call_log, checking, error_hints
 from kvlab.course.call_log import with_call_log
 from kvlab.course.chapters import rule_and_likely
-from kvlab.course.exercise_interface import Exercise, ProjectExercise, exercise
+from kvlab.course.exercise_interface import Exercise, ProjectExercise, exercise, mydb
 from kvlab.course.pieces import loader
 from kvlab.course.pieces.loader import Chapter
 from kvlab.course.released_files import is_older
@@ -47,6 +48,7 @@ from kvlab.course.runner import (
     symptom_matching,
     unawaited,
 )
+from kvlab.course.runner.answer_file import Answer
 from kvlab.course.runner.failed_function import failed_function_line
 from kvlab.course.runner.silent_mistakes import shared, uncalled
 from kvlab.course.runner.tampering import TamperCheck
@@ -58,8 +60,10 @@ from kvlab.course.verdict import (
     Ending,
     Failure,
     Key,
+    PartResults,
     PieceVerdict,
 )
+from kvlab.design.examples import AFTER_CHAPTER, example
 from kvlab.script.debugger import design_breakpoints
 from kvlab.text.textfile import read_text
 from kvlab.usercode import load_file
@@ -91,8 +95,7 @@ class Job(msgspec.Struct, kw_only=True):
     only: list[list[str]] = []
     """For each piece, the names of the checks to run. Empty: all."""
     folder: str
-    """Its file `answer` gets the verdicts, and before them a project's checks, one JSON object per line.
-    `traceback` gets the place where the code is when the time is up."""
+    """Its file `answer` gets each `Answer`. `traceback` gets the place of the code when the time is up."""
     sign: str
     """A secret that begins each line of the answer, so the piece can't write a verdict."""
     seconds: float
@@ -109,6 +112,9 @@ class Job(msgspec.Struct, kw_only=True):
     """For mydb: the text that the piece has begun as."""
     checkpoint: Checkpoint | None = None
     optional: bool = True
+    cores: int = 1
+    known: PartResults | None = None
+    """None: the caller keeps no results of parts."""
     skips_breakpoints: bool = False
     tick_s: float = TICK_S
 
@@ -417,7 +423,11 @@ def main(ahead_of: Key | None = None) -> None:
 
 def _warm_up(chapter: Exercise) -> None:
     if isinstance(chapter, ProjectExercise):
-        importlib.import_module("kvlab.course.runner.project_checker")
+        from kvlab.course.runner.project_checker import Grading
+
+        importlib.import_module("kvlab.course.runner.worker_pool")
+        ours = mydb(2)  # its starter fails at once, so this also loads what a trace needs
+        Grading(ours, example(AFTER_CHAPTER[1]), whole=False, fenced=False).verdict()
         return
     checking.play(f"cluster stage={chapter.number}\nput k v")  # the first cluster takes three times as long
     importlib.import_module("kvlab.course.pieces.host")
@@ -446,28 +456,39 @@ def _do(job: Job) -> None:
     skipping = design_breakpoints(lambda _: None) if job.skips_breakpoints else contextlib.nullcontext()
     with Path(job.folder, "answer").open("wb") as answer, skipping:
 
-        def write(result: Check | PieceVerdict) -> None:
-            answer.write(job.sign.encode() + msgspec.json.encode(result) + b"\n")
+        def write(news: Answer) -> None:
+            answer.write(news.line(job.sign))
             answer.flush()
 
         for path, only in zip(job.pieces, chosen, strict=True):
             importlib.invalidate_caches()
             if isinstance(chapter, ProjectExercise):
-                from kvlab.course.runner.project_checker import Grading
-
-                signal.signal(signal.SIGALRM, signal.SIG_DFL)  # the guard of a replay would need a thread
-                write(
-                    Grading(
-                        chapter,
-                        Path(path),
-                        job.seed,
-                        only,
-                        whole=job.whole,
-                        report=write,
-                        earlier=job.earlier,
-                        checkpoint=job.checkpoint,
-                        optional=job.optional,
-                    ).verdict()
-                )
+                verdict = _grade_design(job, chapter, Path(path), only, write)
             else:
-                write(PieceRun(chapter, Path(path), job.seed, only, job.whole, job.small, job.tick_s).grade())
+                run = PieceRun(chapter, Path(path), job.seed, only, job.whole, job.small, job.tick_s)
+                verdict = run.grade()
+            write(Answer(verdict))
+
+
+def _grade_design(
+    job: Job, of: ProjectExercise, piece: Path, only: Sequence[str], write: Callable[[Answer], None]
+) -> PieceVerdict:
+    from kvlab.course.runner.project_checker import Grading
+
+    signal.signal(signal.SIGALRM, signal.SIG_DFL)  # the guard of a replay would need a thread
+    tempfile.tempdir = job.folder  # so a kill leaves no file behind
+    grading = Grading(
+        of,
+        piece,
+        job.seed,
+        only,
+        whole=job.whole,
+        earlier=job.earlier,
+        checkpoint=job.checkpoint,
+        optional=job.optional,
+        cores=job.cores,
+        on_status=lambda status: write(Answer(status=status)),
+    )
+    if job.known is not None:
+        grading.on_result = lambda part, result: write(Answer(results={part: result}))
+    return grading.verdict(job.known)

@@ -13,18 +13,25 @@ from __future__ import annotations
 
 import contextlib
 import threading
-from collections.abc import Sequence
 from pathlib import Path
 
 from kvlab.course.exercise_interface import Exercise
 from kvlab.course.mydb import checkpoints
 from kvlab.course.mydb.starting_file import earlier_text
-from kvlab.course.runner.child_process import GraderProcess, PieceGone, Report, check_piece, ignore
-from kvlab.course.verdict import Check, PieceVerdict
+from kvlab.course.runner.child_process import (
+    GraderProcess,
+    PieceGone,
+    Report,
+    check_piece,
+    ignore,
+    usable_cores,
+)
+from kvlab.course.runner.result_cache import Caching
+from kvlab.course.verdict import CheckStatus, PieceVerdict
 from kvlab.course.workspace import Workspace
 from kvlab.usercode.load_file import Saves, file_state
 
-LOOK_S = 0.025
+LOOK_S = 0.015
 """Seconds between two calls of `saved`."""
 
 
@@ -39,7 +46,7 @@ class PieceWatcher:
         self._saves = Saves(self.piece)
         self.checked_state: object = None
         """The `file_state` that the last `check` was about."""
-        self._lock, self._closed = threading.Lock(), False
+        self._lock, self.is_closed = threading.Lock(), False
         self._ready: GraderProcess | None = None
         self._busy: GraderProcess | None = None
 
@@ -53,24 +60,29 @@ class PieceWatcher:
         """Return whether the file has changed since the last `check` began. True at first, if it's there."""
         return self._saves.due() and self._saves.state is not None
 
-    def check(self, *, whole: bool = False, report: Report = ignore) -> PieceVerdict | None:
+    def check(
+        self, *, whole: bool = False, report: Report = ignore, caching: Caching = Caching.REUSE
+    ) -> PieceVerdict | None:
         """Check the file, and wait for the verdict. `whole`: explain every failure well, not only the first.
-        `report` gets the checks of a project that are done. They take long, so a new save ends them.
+        `report` gets the status of a design's checks. They take long, so a new save ends them.
 
         None: it's missing, it was saved again in the meantime, or the watcher was closed. Raises KvlabError
         if the grader has a bug, and OSError if the progress can't be saved.
         """
         state = self.checked_state = self._saves.take()
         with self._lock:
-            if self._closed or state is None:
+            if self.is_closed or state is None:
                 return None
             self._busy, self._ready = self._ready or GraderProcess(), None
         process = self._busy
 
-        def meanwhile(done: Sequence[Check]) -> None:
-            report(done)
+        def meanwhile(status: CheckStatus) -> None:
             if file_state(self.piece) != state:
                 process.kill()
+                return
+            if status.verdict is not None and status.verdict.is_grade:  # you may save before the trace ends
+                checkpoints.save(self.workspace, self.chapter, status.verdict)
+            report(status)
 
         try:
             version = self.workspace.version(self.chapter)
@@ -83,13 +95,18 @@ class PieceWatcher:
                 report=meanwhile,
                 earlier=earlier,
                 checkpoint=checkpoints.load(self.workspace, self.chapter),
+                cores=usable_cores(),
+                caching=caching,
             )
         except (PieceGone, FileNotFoundError):  # some editors remove the file for a moment
             self._saves.new = True
             return None
         finally:
             self._start_next()
-        if self._closed or (state, version) != (file_state(self.piece), self.workspace.version(self.chapter)):
+        if self.is_closed or (state, version) != (
+            file_state(self.piece),
+            self.workspace.version(self.chapter),
+        ):
             self._saves.new = True
             return None
         if verdict.is_grade:
@@ -102,12 +119,12 @@ class PieceWatcher:
             if self._busy is not None:
                 self._busy.close()
             self._busy = None
-            self._ready = None if self._closed else GraderProcess(ahead_of=self.chapter)
+            self._ready = None if self.is_closed else GraderProcess(ahead_of=self.chapter)
 
     def close(self) -> None:
         """End the grader that waits, and a check that is running."""
         with self._lock:
-            self._closed = True
+            self.is_closed = True
             if self._busy is not None:
                 self._busy.kill()
             if self._ready is not None:

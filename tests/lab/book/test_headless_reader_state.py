@@ -25,7 +25,7 @@ from kvlab.course.progress import user_state
 from kvlab.course.projects.metrics import Figures
 from kvlab.course.runner.child_process import PieceGone
 from kvlab.course.runner.project_checker import Grading
-from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, Failure, PieceVerdict
+from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, CheckStatus, Failure, PieceVerdict
 from kvlab.errors import UserError
 from kvlab.explain.counterexample import Counterexample
 from kvlab.explain.violation import Crash
@@ -456,8 +456,10 @@ def test_a_project_offers_what_fits_the_verdict(
 def test_all_checks_of_a_project_run_once_and_say_how_far_they_are(designer: Reader) -> None:
     seen = threading.Event()
 
-    def slowly(*_: object, whole: bool, report: Callable[[list[Check]], None], **__: object) -> PieceVerdict:
-        report([PASSES])
+    def slowly(*_: object, whole: bool, report: Callable[[CheckStatus], None], **__: object) -> PieceVerdict:
+        report(
+            CheckStatus(outcomes=(CheckOutcome.PASSED,), total=9, rule="B is the rule.", runs=8, runs_done=3)
+        )
         seen.wait(LIMIT_S)
         return design(PASSES if whole else TO_DO)
 
@@ -466,7 +468,7 @@ def test_all_checks_of_a_project_run_once_and_say_how_far_they_are(designer: Rea
         designer.presses("a")
         designer.presses("a")
         assert "is being checked" in designer.context.notice
-        await designer.sees("○ Checking ... 1 of ")
+        await designer.sees("✓ ○", "1 of 9 checks pass so far", "Now checking (3 of 8 done): B is the rule.")
         seen.set()
         await designer.sees("It works!")
 

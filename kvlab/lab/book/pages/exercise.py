@@ -17,7 +17,7 @@ from kvlab.course.mydb.task import Milestone
 from kvlab.course.pieces import loader
 from kvlab.course.runner.choose_hint import hints_for
 from kvlab.course.runner.watcher import PieceWatcher
-from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, PieceVerdict
+from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, CheckStatus, PieceVerdict
 from kvlab.course.verdict_text import (
     LIKE_STARTER,
     Line,
@@ -93,8 +93,7 @@ class ExercisePage(BookPage):
         super().__init__()
         self._context, self._chapter, self._of = context, context.chapter, of
         self._mine, self._watcher = mine, PieceWatcher(mine, of)
-        self._done: Sequence[Check] = ()  # of a project's checks, while they run
-        self._done_shown = 0
+        self._status = CheckStatus()  # of a design's checks, while they run
         self._verdict: PieceVerdict | None = None
         self._checked_state: object = None  # of the file that the verdict or the trouble is about
         self._checking, self._missing, self._trouble = False, False, ""
@@ -108,23 +107,24 @@ class ExercisePage(BookPage):
 
     def poll(self) -> None:
         if self._checking:
-            if len(self._done) != self._done_shown:
-                self._done_shown = len(self._done)
-                self._context.redraw()
+            self._show_status()
         elif self._watcher.saved():
             self._begin_check()
         elif not self._missing and not self._watcher.piece.is_file():
             self._missing = True
             self._context.redraw()
 
+    def _show_status(self) -> None:
+        """The checks of a piece are too quick for that."""
+
     def _begin_check(self, *, whole: bool = False) -> None:
-        self._checking, self._missing, self._done = True, False, ()
+        self._checking, self._missing, self._status = True, False, CheckStatus()
         self._context.redraw()
         self._context.app.begin(self._check(whole=whole))
 
     async def _check(self, *, whole: bool) -> None:
-        def report(done: Sequence[Check]) -> None:
-            self._done = done  # in another thread, so `poll` draws it
+        def report(status: CheckStatus) -> None:
+            self._status = status  # in another thread, so `poll` draws it
 
         before, self._trouble = self._verdict, ""
         try:
@@ -133,7 +133,7 @@ class ExercisePage(BookPage):
             self._verdict, self._trouble = None, str(error)
         if self._verdict is not before or self._trouble:
             self._checked_state = self._watcher.checked_state
-        self._checking, self._done = False, ()
+        self._checking, self._status = False, CheckStatus()
         if self._verdict is not before:
             self._show_new_verdict()
         self._context.redraw()
@@ -141,6 +141,10 @@ class ExercisePage(BookPage):
     def _awaits_a_verdict(self) -> bool:
         """Return whether a check runs, or is about to: `poll` notices a save only a moment later."""
         return self._checking or file_state(self._watcher.piece) != self._checked_state
+
+    def _is_outdated(self) -> bool:
+        """Return whether the verdict that we have is about an earlier save."""
+        return self._checking
 
     def _verdict_of(self, state: object) -> PieceVerdict | None:
         """Return None until this version of the file is checked. Raises UserError if that has gone wrong."""
@@ -179,14 +183,12 @@ class ExercisePage(BookPage):
         yield from self._others()
 
     def _signs(self, verdict: PieceVerdict | None) -> Block:
-        checking = (
-            f"Checking ... {len(self._done)} of {self._of.points} done" if self._done else "Checking ..."
-        )
+        checking = "Checking ..."
         if verdict is None or not verdict.checks:
             return said(checking if self._checking else "No check could run:", "dim")
         signs = Text(" ").join(Text.assemble(sign_of(check)) for check in verdict.checks)
         count = summary(verdict), "green" if verdict.passed else "bold"
-        line = Text.assemble((checking, "dim") if self._checking else count)
+        line = Text.assemble((checking, "dim") if self._is_outdated() else count)
         if signs.cell_len + len(count[0]) + 3 <= self._context.columns:
             return Verbatim([Text.assemble(signs, "   ", line)])
         return Group([Prose(signs), Prose(line)], tight=True)
@@ -317,14 +319,16 @@ class ExercisePage(BookPage):
 
     def _must_be_runnable(self) -> None:
         # A file that can't even be loaded might hang, and the lab is about to load it.
-        if self._verdict is None or self._checking:
+        verdict = None if self._checking else self._verdict
+        has_loaded = self._status.total and file_state(self._watcher.piece) == self._watcher.checked_state
+        if verdict is None and not has_loaded:
             raise UserError("Your file is being checked. Try again in a moment")
         begun = (
             self._mine.begun(self._of.key)
             if isinstance(self._of, Chapter)
             else bool(self._of.project.starter) or self._mine.has_begun(self._of)
         )
-        if self._verdict.problem is not None or not begun:
+        if (verdict and verdict.problem) or not begun:
             raise UserError(f"There is nothing to run yet. Press e, and work on {self._of.piece}")
 
     def _watch_failure(self) -> None:

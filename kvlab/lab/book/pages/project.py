@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable, Iterator
 from functools import partial
 
 from msgspec.structs import replace
 
+from kvlab.course import status_text
+from kvlab.course.counterexample_text import lines_before_the_trace
 from kvlab.course.exercise_interface import ProjectExercise
-from kvlab.course.verdict import Check
+from kvlab.course.mydb.task import Task
+from kvlab.course.verdict import Check, Hotspot, PieceVerdict
 from kvlab.course.verdict_text import MEASURED
 from kvlab.course.workspace import Workspace
 from kvlab.design.loader import declared
@@ -21,7 +25,8 @@ from kvlab.lab.book import markdown, navigation_buttons
 from kvlab.lab.book.blocks import Block, Button, Group, said
 from kvlab.lab.book.links import CallPage
 from kvlab.lab.book.open_game import Games
-from kvlab.lab.book.pages.exercise import NEEDS_A_CLUSTER, ExercisePage
+from kvlab.lab.book.pages.exercise import NEEDS_A_CLUSTER, SIGNS, ExercisePage, verbatim
+from kvlab.lab.book.pages.mydb.milestone_blocks import FAILED, LATER, sign_row
 from kvlab.lab.book.shared_state import BookContext
 from kvlab.lab.defaults import default_config
 from kvlab.lab.game.debugger.recheck_result import Load, VerdictFollower
@@ -37,14 +42,105 @@ class ProjectPage(ExercisePage):
         super().__init__(context, mine, of)
         self._exercise, self._project = of, of.project
         self.keys |= {"w": ("watch", self._watch_failure), "a": ("all", self._check_all)}
+        self._began = time.monotonic()
+        self._status_shown: object = None
+        self._has_early_verdict = False  # of the check that has begun last
+        self._after_trace: Callable[[], None] | None = None
+
+    # -- while the checks run ----------------------------------------------------------------------
+
+    def poll(self) -> None:
+        if self._after_trace is not None and not self._checking:
+            action, self._after_trace = self._after_trace, None
+            self._context.say("")
+            if self._context.page is self and not self._awaits_a_verdict():
+                action()
+        super().poll()
+
+    def _once_traced(self, action: Callable[[], None]) -> None:
+        """The page offers this as soon as it has the verdict. So a quick key must not be refused."""
+        if self._checking and self._has_early_verdict:
+            self._after_trace = action
+            self._context.say("That begins in a moment, when the lines are found.")
+        else:
+            action()
+
+    def _begin_check(self, *, whole: bool = False) -> None:
+        self._began, self._has_early_verdict = time.monotonic(), False
+        super()._begin_check(whole=whole)
+
+    def _show_status(self) -> None:
+        status = self._status
+        if self._has_early_verdict or (status, self._elapsed()) == self._status_shown:
+            return
+        self._status_shown = status, self._elapsed()
+        if status.verdict is not None:
+            self._verdict = status.verdict
+            self._show_new_verdict()
+            self._has_early_verdict = True
+        self._context.redraw()
+
+    def _show_new_verdict(self) -> None:
+        if not self._has_early_verdict:  # otherwise, you are reading it already
+            super()._show_new_verdict()
+
+    def _elapsed(self) -> str:
+        return status_text.elapsed(time.monotonic() - self._began) if self._checking else ""
+
+    def _is_outdated(self) -> bool:
+        return self._awaits_a_verdict() and not (self._checking and self._has_early_verdict)
+
+    def blocks(self) -> Iterator[Block]:
+        if self._missing or not self._is_outdated():
+            yield from super().blocks()
+            return
+        yield self._context.edit_button(self._watcher.piece, self._edit)
+        yield self._status_rows()
+        yield from self._running_check()
+        yield from self._why_slow(self._status.hotspot)
+        yield said("If you save again, it starts over.", "dim")
+
+    def _status_rows(self) -> Block:
+        status, project = self._status, self._project
+        total = len(project.required) if isinstance(project, Task) else project.points
+        marks = [SIGNS.get(outcome, FAILED) for outcome in status.outcomes] + [LATER] * total
+        rows = [sign_row(marks[:total], (f"Checking ...{self._elapsed()}", "dim"))]
+        if status.total:
+            rows.append(said(status_text.so_far(status, is_mydb=isinstance(project, Task))))
+        return Group(rows, tight=True)
+
+    def _running_check(self) -> Iterator[Block]:
+        if self._status.rule:
+            yield said(f"{status_text.now_checking(self._status)}: {self._status.rule}", "bold")
+
+    def _why_slow(self, hotspot: Hotspot | None) -> Iterator[Block]:
+        if hotspot is not None:
+            yield said(status_text.about_hotspot(hotspot), "yellow")
+
+    def _report(self, verdict: PieceVerdict, check: Check) -> Iterator[Block]:
+        if self._checking and check.failure and check.failure.counterexample:
+            yield from self._watch_button()
+            yield from self._prints(verdict)
+            yield verbatim(lines_before_the_trace(check, self._context.columns))
+        else:
+            yield from super()._report(verdict, check)
+
+    def _failure(self, verdict: PieceVerdict | None, columns: int) -> Iterator[Block]:
+        yield from self._why_slow(verdict.hotspot if verdict else None)
+        yield from super()._failure(verdict, columns)
+
+    # -- after them --------------------------------------------------------------------------------
 
     def _check_all(self) -> None:
+        self._once_traced(self._begin_all_checks)
+
+    def _begin_all_checks(self) -> None:
         if self._checking:
             raise UserError("Your file is being checked. Try again in a moment")
         self._begin_check(whole=True)
 
     def _watch_button(self) -> Iterator[Block]:
-        if self._verdict is not None and can_be_played(self._verdict.first):
+        if self._verdict is not None and (self._checking or can_be_played(self._verdict.first)):
             watch = CallPage(self._watch_failure, label="watch")
             yield Button("Watch it go wrong", watch, "In a debugger, line by line.")
 
@@ -63,6 +159,8 @@ class ProjectPage(ExercisePage):
 
     def _others(self) -> Iterator[Block]:
         verdict = self._verdict
+        if verdict is not None and verdict.passed:
+            yield from self._why_slow(verdict.hotspot)
         if verdict is not None and verdict.measured:
             yield said(MEASURED.format_map(verdict.measured))
         elif verdict is not None and self._project.starter:
@@ -79,6 +177,9 @@ class ProjectPage(ExercisePage):
         context.after_asking(NEEDS_A_CLUSTER, lambda: context.app.begin(context.runs.replace_cluster(config)))
 
     def _watch_failure(self) -> None:
+        self._once_traced(self._play_failure)
+
+    def _play_failure(self) -> None:
         self._play(self._check_to_watch(can_be_played), text_in(self._watcher.piece))
 
     def _play(self, check: Check, text: str, *, from_the_start: bool = False) -> None:
@@ -129,7 +230,7 @@ class CasePage(ProjectPage):
         self.viewport.go_past(CallPage(self._try_attack, label="watch"))  # so Enter leads on afterward
         self._games.open(self._exercise, RepairController.try_attack)
 
-    def _watch_failure(self) -> None:
+    def _play_failure(self) -> None:
         check = self._check_to_watch(can_be_played)
         begin = partial(RepairController.watch_failure, check=check)
         follower = self._follower(check, self._games.load_failure)

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from contextlib import closing
 from pathlib import Path
 
 from kvlab.course.exercise_interface import ProjectExercise
 from kvlab.course.mydb import checkpoints
 from kvlab.course.mydb.starting_file import earlier_text
-from kvlab.course.runner.child_process import GraderProcess, check_piece
+from kvlab.course.runner.child_process import GraderProcess, check_piece, usable_cores
+from kvlab.course.runner.result_cache import Caching
 from kvlab.course.verdict import PieceVerdict
 from kvlab.course.workspace import Workspace
 from kvlab.errors import KvlabError, UserError
@@ -38,9 +40,11 @@ class PieceChecker:
         except OSError as error:
             raise UserError(f"kvlab can't check {piece.name}: {error.strerror}") from None
         seed, only, kept = self.verdict.seed, self._only, checkpoints.load(mine, of)
-        verdict = check_piece(
-            of, piece, seed=seed, only=only, whole=False, process=process, earlier=earlier, checkpoint=kept
-        )
+        with closing(process):  # a stored verdict leaves it without a job
+            verdict = check_piece(
+                of, piece, seed=seed, only=only, whole=False, process=process, earlier=earlier,
+                checkpoint=kept, cores=usable_cores(), caching=Caching.REUSE,
+            )  # fmt: skip
         self._process = None
         return verdict, version
 

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterator
-from itertools import takewhile
 
 from msgspec.structs import replace
 
-from kvlab.course import milestone_text
+from kvlab.course import milestone_text, status_text
 from kvlab.course.curriculum import Step, Stop, Way
 from kvlab.course.exercise_interface import ProjectExercise
 from kvlab.course.mydb import starting_file
@@ -16,7 +15,7 @@ from kvlab.course.mydb.task import Milestone, Task
 from kvlab.course.projects.measurement_text import measurement_lines
 from kvlab.course.runner.child_process import GraderProcess, check_piece
 from kvlab.course.runner.choose_hint import milestone_to_help_with
-from kvlab.course.verdict import Check, PieceVerdict
+from kvlab.course.verdict import Check, CheckOutcome, PieceVerdict
 from kvlab.course.verdict_text import summary
 from kvlab.course.workspace import Workspace
 from kvlab.errors import UserError
@@ -63,7 +62,8 @@ class MydbPage(ProjectPage):
 
     def poll(self) -> None:
         super().poll()
-        self._close_tips_of([result.milestone for result in self._done if result.passed])
+        done = zip(self._task.required, self._status.outcomes, strict=False)
+        self._close_tips_of([one.name for one, outcome in done if outcome is CheckOutcome.PASSED])
 
     def _say_verdict(self) -> None:
         if (verdict := self._verdict) is None or not verdict.milestones:
@@ -90,8 +90,6 @@ class MydbPage(ProjectPage):
             yield from (*super().blocks(), said(self._trouble, "red"))
         elif self._shows_task():
             yield from self._opening()
-        elif self._awaits_a_verdict():
-            yield from self._results_so_far()
         else:
             yield from super().blocks()
 
@@ -100,6 +98,8 @@ class MydbPage(ProjectPage):
         return not (has_passed or self._trouble or self._mine.has_begun(self._of))
 
     def _show_new_verdict(self) -> None:
+        if self._has_early_verdict:
+            return
         if not self._shows_task():  # you may be in the middle of reading it
             self.viewport.scroll(0)  # so Enter offers the bad day again
             super()._show_new_verdict()
@@ -118,7 +118,7 @@ class MydbPage(ProjectPage):
 
     def _first_milestone(self) -> Iterator[Block]:
         """A file that you haven't changed yet may already pass some."""
-        verdict = None if self._awaits_a_verdict() else self._verdict
+        verdict = None if self._is_outdated() else self._verdict
         milestone = (verdict and milestone_text.current_milestone(verdict)) or self._task.milestones[0]
         number = self._task.milestones.index(milestone) + 1
         yield from self._task_of(milestone, f"Milestone {number} of {len(self._task.required)}")
@@ -165,21 +165,17 @@ class MydbPage(ProjectPage):
     def _ways_on(self) -> list[Block]:
         return navigation_buttons.after_step(self._way(is_done=True))
 
-    def _results_so_far(self) -> Iterator[Block]:
-        count = len(self._task.required)
-        done = [*takewhile(lambda result: result.passed, self._done)]
-        marks = [milestone_blocks.PASSED] * len(done) + [milestone_blocks.LATER] * count
-        yield milestone_blocks.sign_row(marks[:count], ("Checking ...", "dim"))
+    def _running_check(self) -> Iterator[Block]:
         if milestone := self._now_checking():
-            yield from self._task_of(milestone, "Now checking")
-        yield said("If you save again, it starts over.", "dim")
+            yield from self._task_of(milestone, status_text.now_checking(self._status))
+        else:
+            yield from super()._running_check()
 
     def _now_checking(self) -> Milestone | None:
-        """Leave out those that have passed before. They would only flicker by."""
-        done, reached = self._done, self._verdict.reached if self._verdict else 0
-        if not self._awaits_a_verdict() or not all(result.passed for result in done):
-            return None
-        return self._task.milestones[len(done)] if reached <= len(done) < len(self._task.milestones) else None
+        """Leave out those that have passed before. Their tasks would only flicker by."""
+        status, reached = self._status, self._verdict.reached if self._verdict else 0
+        is_new = reached <= status.passed == len(status.outcomes)
+        return self._task.milestone(status.milestone) if status.milestone and is_new else None
 
     def _other_beginning(self) -> Iterator[Button]:
         if (before := starting_file.step_before(self._of)) is None:

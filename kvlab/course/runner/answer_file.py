@@ -1,0 +1,49 @@
+"""The file in which a grader answers. Each line is a secret, and then one `Answer` as JSON."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from pathlib import Path
+
+import msgspec
+
+from kvlab.course.verdict import Check, CheckStatus, PieceVerdict
+
+
+class Answer(msgspec.Struct, frozen=True, omit_defaults=True):
+    """A piece has only a verdict. That of a design comes after its statuses and the results of its parts."""
+
+    verdict: PieceVerdict | None = None
+    status: CheckStatus | None = None
+    results: dict[str, Check] = {}
+
+    def line(self, sign: str) -> bytes:
+        return sign.encode() + msgspec.json.encode(self) + b"\n"
+
+
+class AnswerReader:
+    """What the grader itself has written so far. The piece doesn't know the secret."""
+
+    def __init__(self, path: Path, sign: str) -> None:
+        self._path, self._sign, self._position = path, sign.encode(), 0
+        self.verdicts: list[PieceVerdict] = []
+        self.status = CheckStatus()
+        self.results: dict[str, Check] = {}
+
+    def read_on(self) -> None:
+        if not self._path.exists():
+            return
+        with self._path.open("rb") as file:
+            file.seek(self._position)
+            *lines, unfinished = file.read().split(b"\n")
+            self._position = file.tell() - len(unfinished)
+        for line in lines:
+            if line.startswith(self._sign):
+                with suppress(msgspec.MsgspecError):
+                    self._note(msgspec.json.decode(line.removeprefix(self._sign), type=Answer))
+
+    def _note(self, answer: Answer) -> None:
+        if answer.verdict is not None:
+            self.verdicts.append(answer.verdict)
+        self.status = answer.status or self.status
+        self.results |= answer.results

@@ -1,0 +1,106 @@
+"""Remember the last results of a design's checks, in `results` in the folder of user_state.py.
+
+It only saves time. So a damaged file counts as none, and a folder that can't be written stops no check.
+It's outside the workspace, so no result comes along with a folder that a student hands in.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import os
+import sys
+from collections.abc import Iterator, Mapping
+from contextlib import suppress
+from enum import Enum, auto
+from functools import cache
+from pathlib import Path
+from typing import Literal
+
+import msgspec
+from msgspec.structs import replace
+
+import kvlab
+from kvlab.course.digests import digest
+from kvlab.course.exercise_interface import ProjectExercise
+from kvlab.course.mydb.milestones import with_checkpoint
+from kvlab.course.mydb.task import Task
+from kvlab.course.progress import user_state
+from kvlab.course.verdict import Check, Checkpoint, PartResults, PieceVerdict
+from kvlab.script.find_demos import chapters_folder
+from kvlab.text.textfile import read_text
+
+FILES_MAX = 50
+"""One for each design and seed. The oldest ones go."""
+
+
+class Caching(Enum):
+    OFF = auto()
+    REFRESH = auto()  # run everything, and store the results
+    REUSE = auto()
+
+
+class _Entry(msgspec.Struct, frozen=True):
+    parts: PartResults
+    verdict: PieceVerdict | None = None
+    """That of all checks, up to the first failure."""
+    format: Literal[1] = 1
+
+
+class ResultCache:
+    """The results of one file, for one seed, kvlab and Python."""
+
+    def __init__(self, of: ProjectExercise, piece: Path, seed: int, earlier: str, caching: Caching) -> None:
+        """Raises OSError if the piece can't be read."""
+        self._of, self._earlier, self._text = of, earlier, read_text(piece)
+        key = _kvlab_files(), sys.version, of.key, repr(of.project), str(piece), seed, earlier
+        name = hashlib.sha256(ascii(key).encode()).hexdigest()[:24]
+        self._path = user_state.folder() / "results" / f"{name}.json"
+        self._entry = _Entry(PartResults(self._text, {}))
+        if caching is Caching.REUSE:
+            with suppress(OSError, msgspec.MsgspecError, UnicodeError):
+                self._entry = msgspec.json.decode(self._path.read_bytes(), type=_Entry)
+
+    @property
+    def parts(self) -> PartResults:
+        """They may be those of an earlier text. The grader decides which are still valid."""
+        return self._entry.parts
+
+    def verdict(self, checkpoint: Checkpoint | None) -> PieceVerdict | None:
+        """Return the verdict of exactly this text, if it has one."""
+        verdict, project = self._entry.verdict, self._of.project
+        if verdict is None or self.parts.text != self._text:
+            return None
+        verdict = replace(verdict, checkpoint=None, is_begun=True)
+        if checkpoint is None or not isinstance(project, Task):
+            return verdict
+        began_as = self._earlier or project.starter_text
+        return with_checkpoint(verdict, project, checkpoint, self._text, began_as)
+
+    def store(self, results: Mapping[str, Check], verdict: PieceVerdict | None) -> None:
+        if {result.digest for result in results.values()} != {digest(self._text)}:
+            return  # nothing has run, or the grader has read a later save
+        entry = self._entry if self.parts.text == self._text else _Entry(PartResults(self._text, {}))
+        entry = replace(entry, parts=PartResults(self._text, {**entry.parts.results, **results}))
+        if verdict is not None and verdict.is_grade and verdict.problem is None:
+            entry = replace(entry, verdict=verdict)
+        folder, unfinished = self._path.parent, self._path.with_suffix(f".{os.getpid()}.part")
+        with suppress(OSError):
+            folder.mkdir(mode=0o700, parents=True, exist_ok=True)  # it has the reader's homework
+            unfinished.write_bytes(msgspec.json.encode(entry))
+            unfinished.replace(self._path)  # in one step, so another window never reads half of it
+            for old in sorted(folder.iterdir(), key=lambda file: file.stat().st_mtime_ns)[:-FILES_MAX]:
+                old.unlink()
+
+
+@cache
+def _kvlab_files() -> list[tuple[str, int, int]]:
+    """Return what changes with any update of kvlab. `exact_version` takes longer than most milestones."""
+    return [*_files_in(Path(kvlab.__file__).parent), *_files_in(chapters_folder())]
+
+
+def _files_in(folder: str | Path) -> Iterator[tuple[str, int, int]]:
+    for entry in sorted(os.scandir(folder), key=lambda entry: entry.name):
+        if entry.is_dir(follow_symlinks=False) and entry.name != "__pycache__":
+            yield from _files_in(entry.path)
+        elif entry.name.endswith((".py", ".toml")) and entry.is_file():
+            yield entry.path, entry.stat().st_size, entry.stat().st_mtime_ns
