@@ -16,6 +16,7 @@ import tempfile
 import tokenize
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
+from functools import lru_cache
 from pathlib import Path
 
 TEXT_BYTES_MAX = 10_000_000
@@ -86,4 +87,11 @@ def pinned(paths: Iterable[Path]) -> Iterator[None]:
 def source_of(path: Path) -> Path:
     """Return the file to read for this one: itself, or its pinned copy."""
     copies = os.environ.get("KVLAB_PINNED")
-    return Path(json.loads(copies).get(str(path.resolve()), path)) if copies else path
+    return (_pinned_copy(path.absolute(), copies) or path) if copies else path
+
+
+@lru_cache(maxsize=64)
+def _pinned_copy(path: Path, copies: str) -> Path | None:
+    """Each start of a simulated node asks this."""
+    copy = json.loads(copies).get(str(path.resolve()))
+    return Path(copy) if copy else None

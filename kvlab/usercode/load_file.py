@@ -154,7 +154,9 @@ def execute(
 
 def _text(path: Path) -> str:
     """Read a file, unless it's unchanged. Always read a fresh one: two quick edits may have one time."""
-    stat = source_of(path).stat()
+    if (copy := source_of(path)) != path:
+        return _text_as_of(copy)  # a pinned copy never changes
+    stat = path.stat()
     times = stat.st_mtime, stat.st_ctime
     return read_text(path) if time.time() < max(times) + 3 else _text_as_of(path, stat.st_ino, times)
 
