@@ -166,7 +166,7 @@ _hooked: list[bool] = []
 
 
 def _audit(event: str, args: tuple[object, ...]) -> None:
-    if not _fenced:
+    if event == "builtins.id" or not _fenced:  # a node's disk calls `id` for each part of a value
         return
     if event == "import" and args[0] in _WRITE_IN_C:
         raise ImportError(_FILES)

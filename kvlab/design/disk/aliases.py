@@ -95,9 +95,9 @@ def _parts(value: object, frozen_is_fixed: bool) -> tuple[dict[int, object], dic
     while waiting:
         if type(part := waiting.pop()) in ATOMS or not can_change(part, frozen_is_fixed):
             continue
-        inside[id(part)] += 1
-        if id(part) not in parts:
-            parts[id(part)] = part
+        inside[at := id(part)] += 1
+        if at not in parts:
+            parts[at] = part
             waiting += _inside(part) if _is_known(part) else ()
     return parts, inside
 
