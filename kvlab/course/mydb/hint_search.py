@@ -54,7 +54,10 @@ def has_entry(table: object, key: str, value: str) -> bool:
     def is_about_another_cart(part: object) -> bool:
         return any(map(ANY_CART.search, _labels(part))) and not is_about_it(part)
 
-    entries = filter(is_about_it, _walk(table))
+    parts = [*_walk(table)]
+    if not any(_shows(part, value) for part in parts):  # the labels of a whole ring would take much longer
+        return False
+    entries = filter(is_about_it, parts)
     return any(_shows(part, value) for entry in entries for part in _walk(entry, is_about_another_cart))
 
 
@@ -86,6 +89,8 @@ def _walk(root: object, skips: Callable[[object], bool] = lambda _: False) -> It
 
 
 def _fields(thing: Any) -> list[object]:
+    if type(thing) is str or type(thing) is int:
+        return []
     if is_a(thing, dict):
         return [*dict.values(thing)]
     if is_a(thing, tuple, list, set, frozenset, deque):
