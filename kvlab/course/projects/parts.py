@@ -62,8 +62,10 @@ def _parts_of_milestone(task: Task, milestone: Milestone) -> Iterator[Part]:
         for index in range(spec.seeds):
             yield Part(*names, index, runs_per_seed(task.nodes), is_own=False)
     elif milestone.name == EARLIER:
+        # Chapter 4 repeats only two short ones, in the middle of its own.
+        is_own = any(later.example for later in task.required[task.required.index(milestone) :])
         for index in range(len(task.earlier)):
-            yield Part(*names, index, is_own=False)
+            yield Part(*names, index, is_own=is_own)
     else:
         yield Part(*names, is_own=bool(milestone.check))
 
