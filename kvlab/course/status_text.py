@@ -50,6 +50,8 @@ def progress_bar(status: CheckStatus) -> str:
 
 def has_final_headline(found: Counterexample) -> bool:
     """Return whether the trace will leave this headline as it is."""
+    if isinstance(found.violation, v.Crash) and found.violation.is_a_bad_result:
+        return False
     return not found.is_random and not isinstance(found.violation, v.FailedExpectation | v.BrokenPromise)
 
 

@@ -183,6 +183,11 @@ class Crash(_Violation, frozen=True, kw_only=True):
     peer: str = ""
     """If kvlab was asking the method with @kvlab.alive. If it was asking for replicas, there's a `key`."""
 
+    @property
+    def is_a_bad_result(self) -> bool:
+        """Then `line` is that of the method's `def`, until a trace has found its `return`."""
+        return "` has returned " in self.error
+
 
 class Unchecked(_Violation, frozen=True, kw_only=True):
     """The check couldn't judge: the file lacks something so far, or the check has a bug."""

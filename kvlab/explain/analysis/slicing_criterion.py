@@ -155,7 +155,7 @@ def _writes_for(call: Call, budget: v.OverBudget) -> bool:
 
 def with_its_return(record: Record, crash: v.Crash) -> v.Crash:
     """If a method has returned what kvlab can't use, blame the `return`, and not the `def`."""
-    is_a_bad_result = crash.line in record.log.source.functions and "` has returned " in crash.error
+    is_a_bad_result = crash.line in record.log.source.functions and crash.is_a_bad_result
     execution = _crashed(record, crash) if is_a_bad_result else None
     if execution is None or execution.statement.kind is not StatementKind.RETURN:
         return crash
