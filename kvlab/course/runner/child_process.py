@@ -90,6 +90,10 @@ class GraderProcess:
             start_new_session=True,
         )
 
+    @property
+    def pid(self) -> int:
+        return self._process.pid
+
     def run(self, job: dict[str, object], limit_s: float, report: Report | None = None) -> GraderOutput:
         """Do this job, and end.
 
@@ -121,7 +125,7 @@ class GraderProcess:
     def kill(self) -> None:
         """End the process, and all that it started. Any thread may call this."""
         with contextlib.suppress(ProcessLookupError, PermissionError):
-            os.killpg(self._process.pid, signal.SIGKILL)
+            os.killpg(self.pid, signal.SIGKILL)
 
     def close(self) -> None:
         """End a process that never got a job."""

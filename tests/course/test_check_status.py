@@ -1,0 +1,124 @@
+"""What the reader sees while the checks of a design run."""
+
+import pytest
+from msgspec.structs import replace
+
+from kvlab.cli.terminal.check_status import status_lines
+from kvlab.course.exercise_interface import exercise, mydb
+from kvlab.course.projects.parts import parts_of
+from kvlab.course.runner import executor
+from kvlab.course.runner.answer_file import Answer, AnswerReader
+from kvlab.course.runner.project_checker import Grading
+from kvlab.course.status_text import SHRINKING, TRACING, about_hotspot
+from kvlab.course.verdict import Check, CheckOutcome, CheckStatus, Hotspot, PartResults
+from kvlab.course.verdict_text import ROWS, verdict_lines
+from tests.course.test_worker_pool import EACH_CHECK
+from tests.helpers.seeds import sample
+from tests.mydb.edits import WRONG, edited
+
+PASSED, FAILED = CheckOutcome.PASSED, CheckOutcome.FAILED
+
+
+def shown(status, name="mydb-9", seconds=0, **options):
+    return " ".join(line.strip() for line, _ in status_lines(exercise(name), status, seconds, 80, **options))
+
+
+def screen(verdict, **options):
+    return [line for line, _ in verdict_lines(verdict, "", columns=80, **options)]
+
+
+def passes_of(parts, piece):
+    """Return results that let a test begin at a later part."""
+    results = {one.name: Check(one.check, one.rule, PASSED, milestone=one.milestone) for one in parts}
+    return PartResults(piece.read_text(), results)
+
+
+@pytest.mark.parametrize(
+    ("outcomes", "words"),
+    [
+        ([PASSED], "[#...] 1 of 4 milestones pass so far. Now checking: R"),
+        ([PASSED] * 2, "[##..] This chapter's own 2 milestones pass."),
+        ([FAILED, PASSED, PASSED], "[x##.] 2 of 4 milestones pass so far."),
+        ([PASSED] * 4, "[####] All 4 milestones pass. Now the optional one: R"),
+    ],
+)
+def test_status_claims_only_what_has_passed(outcomes, words):
+    assert words in shown(CheckStatus(outcomes=tuple(outcomes), total=4, own=2, rule="R"))
+
+
+def test_status_says_how_long_and_how_far():
+    assert shown(CheckStatus(), seconds=1.9) == "Checking mydb_9.py ..."
+    status = CheckStatus(
+        total=2, own=2, rule="R", runs=36, runs_done=5, hotspot=Hotspot("run", 1, 12_000_001)
+    )
+    assert shown(status, "too-big", seconds=2) == (
+        "Checking too_big.py ... 2 s [..] 0 of 2 checks pass so far. Now checking (5 of 36 done): R  "
+        "Why it's slow: your `run` ran once, with about 12 million turns of its loops."
+    )
+    first = mydb(9).project.milestones[0]
+    assert first.example.splitlines()[0] in shown(replace(status, milestone=first.name), with_task=True)
+
+
+def test_function_without_a_loop_is_only_called_too_often():
+    assert "20,000,000 times. Can you call it less" in about_hotspot(Hotspot("has", 20_000_000, 20_000_900))
+
+
+@pytest.mark.parametrize("step", range(1, 10))
+def test_own_milestones_come_before_the_long_ones(step):
+    own = [part.is_own for part in parts_of(mydb(step).project)]
+    assert own == sorted(own, reverse=True)
+
+
+@pytest.mark.long
+def test_fuzzer_counts_its_runs_up_to_the_true_total(monkeypatch):
+    monkeypatch.setattr(executor, "NEWS_S", 0)
+    of, seen = mydb(4), []
+    grading = Grading(of, of.project.solution_file, whole=False, fenced=False, on_status=seen.append)
+    assert grading.verdict(passes_of(grading.parts[:-1], grading.piece)).passed
+    fuzzing = [status for status in seen if status.milestone == "survives_the_fuzzer"]
+    done = [status.runs_done for status in fuzzing]
+    assert (done[0], {status.runs for status in fuzzing}) == (24, {36})
+    assert done == sorted(done)
+    assert 33 <= done[-1] <= 36
+    assert {(status.passed, status.total) for status in fuzzing} == {(7, 8)}
+
+
+@pytest.mark.long
+@pytest.mark.sweep
+@pytest.mark.parametrize(("step", "edits"), sample(EACH_CHECK, one_in=14))
+def test_trace_moves_no_line_of_the_verdict(step, edits, tmp_path):
+    seen = []
+    final = Grading(mydb(step), edited(step, edits, tmp_path), whole=False, on_status=seen.append).verdict()
+    early = seen[-1].verdict
+    assert (early.milestones, early.first.failure.counterexample.calls) == (final.milestones, ())
+    *lines, _, waiting = screen(early, tracing=True)
+    assert (lines, waiting) == (screen(final)[: len(lines)], TRACING)
+
+
+@pytest.mark.long
+def test_random_run_has_no_headline_until_it_is_short(tmp_path):
+    piece, seen = edited(2, WRONG[2, "survives_the_fuzzer"][0], tmp_path), []
+    grading = Grading(mydb(2), piece, whole=False, on_status=seen.append)
+    final = grading.verdict(passes_of([part for part in grading.parts if part.is_own], piece))
+    *lines, _, waiting = screen(seen[-1].verdict, tracing=True)
+    assert (lines, waiting) == (screen(final)[: len(lines)], SHRINKING)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("passes", [True, False])
+def test_verdict_names_the_slow_function(passes, tmp_path, monkeypatch):
+    monkeypatch.setattr("kvlab.course.projects.parts.SLOW_STEPS", 10_000)
+    slow = {"import kvlab": "import kvlab\ndef idle():\n    [x for x in range(5000)]\nidle()"}
+    piece = edited(1, slow | ({} if passes else WRONG[1, "evicts_the_least_recently_used"][0]), tmp_path)
+    lines = screen(Grading(mydb(1), piece, whole=False).verdict())
+    assert any(line.startswith("Why it's slow: your `idle` ran") for line in lines)
+    assert len(lines) <= ROWS
+
+
+def test_half_a_line_waits_for_its_end_and_an_unsigned_one_never_counts(tmp_path):
+    reader, status = AnswerReader(path := tmp_path / "answer", "secret"), CheckStatus(total=3)
+    data = Answer(status=CheckStatus(total=9)).line("") + Answer(status=status).line("secret")
+    for written, expected in ((data[:-5], CheckStatus()), (data + Answer().line("secret"), status)):
+        path.write_bytes(written)
+        reader.read_on()
+        assert reader.status == expected

@@ -1,0 +1,92 @@
+"""The verdict is the same with one core or many, and no worker stays behind."""
+
+import os
+import select
+from pathlib import Path
+
+import pytest
+from msgspec.structs import replace
+
+from kvlab.course.exercise_interface import exercise, mydb
+from kvlab.course.runner.child_process import GraderProcess, check_piece
+from tests.helpers.seeds import sample
+from tests.mydb.edits import WRONG, edited
+from tests.projects.alone import ALONE
+
+pytestmark = pytest.mark.processes
+
+EACH_CHECK = [pytest.param(step, files[0], id=f"{step}-{check}") for (step, check), files in WRONG.items()]
+PUT = "self.store[key] = value"
+
+
+def timeless(verdict):
+    checks = tuple(replace(check, seconds=0) for check in verdict.checks)
+    optional = verdict.optional and replace(verdict.optional, seconds=0)
+    return replace(verdict, seconds=0, checks=checks, optional=optional)
+
+
+def the_same_with_any_cores(of, piece, **options):
+    alone = timeless(check_piece(of, piece, **options))
+    assert timeless(check_piece(of, piece, cores=3, **options)) == alone
+    return alone
+
+
+@pytest.mark.sweep
+@pytest.mark.parametrize(("step", "edits"), sample(EACH_CHECK, one_in=19))
+def test_wrong_file_gets_the_same_report(step, edits, tmp_path):
+    assert not the_same_with_any_cores(mydb(step), edited(step, edits, tmp_path), whole=False).passed
+
+
+def test_all_checks_go_on_after_a_failure_and_only_the_first_is_traced(tmp_path):
+    verdict = the_same_with_any_cores(mydb(1), mydb(1).project.starter_file, whole=True)
+    assert len(verdict.failures) == len(verdict.checks)
+    (piece := tmp_path / "alone.py").write_text(ALONE)
+    of = exercise("too-big")
+    first, *others = the_same_with_any_cores(of, piece, only=of.project.check_names[:4]).failures
+    assert first.failure.counterexample.calls
+    assert {check.failure.counterexample.calls for check in others} == {()}
+
+
+@pytest.mark.parametrize(
+    ("line", "problem"),
+    [
+        ("import posix; posix._exit(0)", "the process ended at once"),
+        ("kvlab.Node.each = lambda: 0", "replaces"),
+    ],
+)
+def test_what_ends_a_worker_is_reported_as_without_workers(line, problem, tmp_path):
+    (piece := tmp_path / "alone.py").write_text(ALONE.replace(PUT, line))
+    assert problem in the_same_with_any_cores(exercise("too-big"), piece, whole=False).problem.got
+
+
+def test_grader_does_the_parts_of_workers_that_are_gone(tmp_path):
+    ends_each_worker = "import posix, kvlab\nif posix.getpid() != posix.getpgrp():\n    posix._exit(9)"
+    piece = edited(1, {"import kvlab": ends_each_worker}, tmp_path)
+    assert check_piece(mydb(1), piece, whole=False, cores=2).passed
+
+
+@pytest.mark.skipif(not hasattr(os, "pidfd_open"), reason="it looks at Linux's list of processes")
+def test_killed_grader_leaves_no_worker(tmp_path):
+    (piece := tmp_path / "alone.py").write_text(ALONE.replace(PUT, "sum(iter(int, 1))"))
+    process, workers = GraderProcess(), []
+
+    def kill_when_they_work(status):
+        if status.total and not workers:
+            workers.extend(map(os.pidfd_open, children_of(process.pid)))
+            process.kill()
+
+    verdict = check_piece(exercise("too-big"), piece, cores=2, process=process, report=kill_when_they_work)
+    assert (len(workers), verdict.is_grade) == (2, False)
+    for worker in workers:
+        assert select.select([worker], [], [], 60)[0], "a worker still runs"
+        os.close(worker)
+
+
+def children_of(pid):
+    for stat in Path("/proc").glob("[0-9]*/stat"):
+        try:
+            parent = stat.read_text().rpartition(")")[2].split()[1]
+        except OSError:  # it has just ended
+            continue
+        if int(parent) == pid:
+            yield int(stat.parent.name)
