@@ -69,6 +69,12 @@ def test_the_terminal_offers_it_before_the_fuzzer_until_it_has_passed(mine):
     assert not offered()
 
 
+def test_a_pass_that_is_not_saved_yet_already_leads_to_the_attack_on_that_file(mine):
+    said = " ".join(line for line, _ in way_after(mine, GROWS.key, "build"))
+    assert "kvlab fuzz mydb-grows" in said
+    assert "kvlab watch mydb-grows" not in said
+
+
 @pytest.mark.long
 def test_the_card_knows_which_days_our_chapter_9_survives():
     days = passed_groups(mydb(9).project.solution_file)

@@ -41,8 +41,8 @@ def _lesson_file(of: Chapter) -> Path:
     return of.file("lesson.md")
 
 
-def command_for(stop: Stop, track: Track) -> str:
-    """Return what begins this step."""
+def command_for(stop: Stop, track: Track, noted: Noted | None = None) -> str:
+    """Return what begins this step. `noted` is your progress, if it's newer than what is saved."""
     match stop.step:
         case Step.LEARN:
             lesson = short_path(_lesson_file(chapter(stop.chapter)))
@@ -50,12 +50,12 @@ def command_for(stop: Stop, track: Track) -> str:
         case Step.BREAK:
             return f"kvlab break {stop.key} --play"
         case Step.FINALE:
-            return finale_command(track, _noted())
+            return finale_command(track, noted or _noted())
         case _:
             return f"kvlab watch {stop.key_on(track)}"
 
 
-def way_lines(found: Way, columns: int = WIDTH_MAX) -> Iterator[Line]:
+def way_lines(found: Way, columns: int = WIDTH_MAX, noted: Noted | None = None) -> Iterator[Line]:
     """Yield where you are, the way on, and the way to skip. Each line comes with its color."""
     texts = [(found.sentence, "")] if found.is_done else []
     if found.track is Track.UNDECIDED and found.on is not None and found.on.has_tracks:
@@ -63,24 +63,19 @@ def way_lines(found: Way, columns: int = WIDTH_MAX) -> Iterator[Line]:
     if found.on is None:
         texts.append((wrapped(THE_END, columns=columns), "bold"))
     else:
-        texts.append(
-            (with_command(f"Next: {found.on.name}:", command_for(found.on, found.track), columns), "bold")
-        )
+        command = command_for(found.on, found.track, noted)
+        texts.append((with_command(f"Next: {found.on.name}:", command, columns), "bold"))
         if found.on.step is Step.FINALE:
             texts.append(
                 (wrapped(f'"{FINALE_PAGE.title}" in `kvlab lab` leads you through it.', columns=columns), "")
             )
-            if found.track is Track.MYDB and (GROWS, "build") not in _noted():
+            if found.track is Track.MYDB and (GROWS, "build") not in (noted or _noted()):
                 texts.append((with_command(BEFORE_THE_FUZZER, f"kvlab watch {GROWS}", columns), ""))
         if found.on.advice:
             texts.append((wrapped(found.on.advice, columns=columns), ""))
     if found.skip is not None:
-        texts.append(
-            (
-                with_command(f"Or skip to {found.skip.name}:", command_for(found.skip, found.track), columns),
-                "",
-            )
-        )
+        command = command_for(found.skip, found.track, noted)
+        texts.append((with_command(f"Or skip to {found.skip.name}:", command, columns), ""))
     for text, color in texts:
         yield from ((line, color) for line in text.splitlines())
 
@@ -91,7 +86,7 @@ def way_back(you: Reader, shown: Way) -> list[Line]:
     is_elsewhere = bool(you.noted) and own.here.chapter != shown.here.chapter
     if not is_elsewhere or own.on is None or own.on in (shown.on, shown.skip):
         return []
-    text = with_command(f"Your place is still {own.on.name}:", command_for(own.on, own.track))
+    text = with_command(f"Your place is still {own.on.name}:", command_for(own.on, own.track, you.noted))
     return [(line, "bold") for line in text.splitlines()]
 
 
@@ -105,4 +100,5 @@ def way_after(mine: Workspace, key: Key, word: str) -> list[Line]:
     again = []
     if key == GROWS and found.is_done:  # the finale was done with an earlier file
         again = with_command("For a new card:", finale_command(Track.MYDB, you.noted)).splitlines()
-    return [("", ""), *((line, "bold") for line in again), *way_lines(found, width()), *way_back(you, found)]
+    way_on = way_lines(found, width(), you.noted)
+    return [("", ""), *((line, "bold") for line in again), *way_on, *way_back(you, found)]
