@@ -91,12 +91,12 @@ def test_failure_that_cannot_be_saved_is_shown_without_a_command(design, tmp_pat
     assert sorted(path.name for path in tmp_path.iterdir()) == [earlier.name, "mine.py"]
 
 
-def test_search_goes_on_with_one_core_if_the_workers_get_no_locks(monkeypatch):
+def test_search_goes_on_with_one_core_if_no_worker_can_start(monkeypatch):
     def no_room(*_):
         raise OSError(errno.ENOSPC, "No space left on device")
 
     monkeypatch.setattr("os.cpu_count", lambda: 2)
-    monkeypatch.setattr("multiprocessing.context.SpawnContext.Event", no_room)
+    monkeypatch.setattr("multiprocessing.context.SpawnProcess.start", no_room)
     monkeypatch.setattr("os.environ", os.environ.copy())
     runs = on_all_cores(lambda seeds: [SimpleNamespace(kind=Kind.HOLDS, seed=seeds[0])], range(1, 9), 1)
     assert [run.seed for (run,) in runs] == [*range(1, 9)]
