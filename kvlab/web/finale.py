@@ -1,29 +1,28 @@
 """The finale on the site: the fuzzer attacks the reader's database, a shop runs on it, and it gets a card.
 
-For the attack, the page calls `start`, then `attack` until it `is_over`, and then `card`. For the shop, it
-calls `save`, and then `begin` and `act` as for any figure.
+For the attack, the page calls `start`, then `attack` until it `is_over`, and then `try_group` for each badge.
+Each answer has the card so far, so Stop can end Python in the middle of a run.
+For the shop, the page calls `save`, and then `begin` and `act` as for any figure.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
 from msgspec.structs import replace
 
-from kvlab import stages
 from kvlab.course.exercise_interface import exercise, mydb
-from kvlab.course.finale.check_groups import passed_groups
-from kvlab.course.finale.final_fuzz import LAST_CHAPTER, LAST_STEP, SEEDS, Survived, cluster_of
+from kvlab.course.finale.attack_progress import AttackProgress
+from kvlab.course.finale.check_groups import checks_by_group, passed_groups
+from kvlab.course.finale.final_fuzz import LAST_CHAPTER, LAST_STEP, SEEDS, cluster_of
 from kvlab.course.finale.result_image import Card, design_card, drawn, parts_of
 from kvlab.errors import KvlabError, UserError
-from kvlab.explain.pipeline import Recording, collecting_recordings
+from kvlab.explain.pipeline import collecting_recordings
 from kvlab.fuzz import report
-from kvlab.fuzz.judge import Judged, Kind
+from kvlab.fuzz.judge import Kind
 from kvlab.fuzz.pipeline import find_counterexample
 from kvlab.fuzz.search import hurried, search
-from kvlab.fuzz.statistics import FuzzStatistics
 from kvlab.web.cluster.design_figure import PHONES, DesignFigure
 from kvlab.web.cluster.figure_spec import FigurePlan
 from kvlab.web.cluster.fuzz_playback import film_of
@@ -43,7 +42,7 @@ SHOP = FigurePlan(
 
 
 class Finale(Workbench):
-    """An answer with a `problem` or a `headline` ends the attack, and there is no card."""
+    """An answer with a `problem` or `has_failed` ends the attack, and there is no card."""
 
     def __init__(self, step: str = LAST_STEP) -> None:
         self._step, self.file = step, Path(exercise(step).piece)
@@ -73,42 +72,42 @@ class Finale(Workbench):
                 raise UserError("none of your pieces has code of yours")
         except KvlabError as error:
             return problem_of(error)
-        self._tally, self._survived = FuzzStatistics(stages.find(self._config.stage)), Survived()
-        self._text, self._runs = text, self._all_runs()
-        self._is_over = self._has_failed = False
+        self._progress = AttackProgress(self._config, SEEDS)
+        self._text, self._runs = text, search(self._config, SEEDS, sizes=())
+        self._passed_groups: dict[str, bool] = {}
         self._next_film_day = 1
         return {"file": self.file.name} if pieces is None else {}
 
-    def _all_runs(self) -> Iterator[Judged]:
-        for seed in SEEDS:
-            yield from find_counterexample(search(self._config, [seed], sizes=()))
-
     def attack(self, with_film: bool = False) -> dict[str, Any]:
-        """Make one more run. Return how many bad `days` it has survived, or the `headline` of a failure.
+        """Make one more run. Return how many bad `days` it has survived and their `card`, or `has_failed`.
 
-        `share` is the part of the seeds that is done.
+        `share` is the part of the runs that is done. The last answer names the `groups` of the badges.
         `with_film`: add the `film` of this run, if it's a bad day with something to draw.
         """
-        with collecting_recordings() as recordings:
-            run = next(self._runs, None)
+        progress = self._progress
+        before = progress.survived.days
+        run = next(self._runs, None)
         if run is None:
-            self._is_over = True
-            return {"days": self._survived.days, "share": 1, "is_over": True}
+            progress.is_over = True
+            groups = [] if self._config.own_code else list(checks_by_group())
+            return {"days": before, "share": 1, "card": self.card(), "is_over": True, "groups": groups}
+        progress.add(run)
         if run.failed or run.kind is Kind.OURS:
-            return self._failure(run, recordings)
-        before = self._survived.days
-        self._tally.add(run)
-        self._survived.add(run)
-        days = self._survived.days
+            self._failed_run = run
+            return {"has_failed": True}
+        days = progress.survived.days
         film = film_of(run.plan) if with_film and days > before and days >= self._next_film_day else None
         if film:
             self._next_film_day = days + DAYS_PER_FILM
-        share = SEEDS.index(run.plan.seed) / len(SEEDS)
-        return {"days": days, "share": share} | ({"film": film} if film else {})
+        return {"days": days, "share": progress.share, "card": self.card()} | ({"film": film} if film else {})
 
-    def _failure(self, run: Judged, recordings: Sequence[Recording]) -> dict[str, Any]:
-        """A file's failure also has its `run` and that run's `scenario`. That of pieces has a `diagram`."""
-        self._has_failed = True
+    def failure(self) -> dict[str, Any]:
+        """Shrink the run that has failed, which takes long, and return its `headline`.
+
+        A file's failure also has its `run` and that run's `scenario`. That of pieces has a `diagram`.
+        """
+        with collecting_recordings() as recordings:
+            [run] = find_counterexample(failed for failed in [self._failed_run])
         if not run.failed:
             return {"headline": run.headline}
         if self._config.own_code:
@@ -117,15 +116,18 @@ class Finale(Workbench):
         view = view_of_fuzzing(run, self.file, recordings)
         return {"headline": run.headline, "run": view, "scenario": run.plan.text()}
 
+    def try_group(self, group: str) -> dict[str, Any]:
+        """Run the checks of one badge, and return the card with it."""
+        self._passed_groups = self._passed_groups | passed_groups(self.file, group)
+        return self.card()
+
     def card(self) -> dict[str, Any]:
-        """Return the card as `svg`, its number of `days`, and its badges as `passed_groups`."""
-        if self._has_failed or not self._is_over:
-            return {"problem": "This isn't a pass. A run has failed, or the attack isn't over."}
-        if self._tally.inconclusive:
-            return {"problem": f"This isn't a pass. {self._tally.inconclusive}."}
-        survived, command = self._survived, f"{self._command} --seeds {SEEDS[-1]}"
+        """Return the card so far as `svg`, its number of `days`, and its badges as `passed_groups`."""
+        if reason := self._progress.why_no_card:
+            return {"problem": f"There is no card: {reason}."}
+        survived, command = self._progress.survived, self._progress.with_seeds(self._command)
         if own := self._config.own_code:
             card = Card(survived.days, survived.struck, parts_of(LAST_CHAPTER, own), command)
         else:
-            card = design_card(survived, self._text, self._config.nodes, command, passed_groups(self.file))
+            card = design_card(survived, self._text, self._config.nodes, command, self._passed_groups)
         return {"svg": drawn(card), "days": card.survived, "passed_groups": card.passed_groups}

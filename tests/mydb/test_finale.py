@@ -13,8 +13,10 @@ from kvlab.cli import fuzz, main
 from kvlab.course.curriculum import FINALE
 from kvlab.course.exercise_interface import exercise, mydb
 from kvlab.course.finale import check_groups, final_fuzz
+from kvlab.course.finale.attack_progress import TOO_EARLY, run_count
 from kvlab.course.workspace import PROGRESS, Workspace
-from kvlab.fuzz.search import search
+from kvlab.fuzz.judge import Judged, Kind
+from kvlab.fuzz.search import hurried, search
 from kvlab.web import finale
 from kvlab.web.cluster import fuzz_playback, simulation
 
@@ -35,6 +37,10 @@ class Forgetful(kvlab.Node):{PROMISES_NOTHING}
 """
 
 
+def one_group(_, group):
+    return {group: PASSED_GROUPS[group]}
+
+
 @pytest.fixture(autouse=True)
 def runs(tmp_path, monkeypatch):
     """Let a seed have only its first two runs, in this process. Return those that were made."""
@@ -48,10 +54,10 @@ def runs(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(finale, "search", short)
     monkeypatch.setattr(finale, "SEEDS", [1])
-    monkeypatch.setattr(finale, "passed_groups", lambda _: PASSED_GROUPS)
-    monkeypatch.setattr(check_groups, "passed_groups", lambda _: PASSED_GROUPS)
+    monkeypatch.setattr(finale, "passed_groups", one_group)
+    monkeypatch.setattr(check_groups, "passed_groups", one_group)
     monkeypatch.setattr(fuzz, "search", short)
-    monkeypatch.setattr(fuzz, "on_all_cores", lambda work, seeds, _: ([*work([seed])] for seed in seeds))
+    monkeypatch.setattr("os.cpu_count", lambda: 1)
     monkeypatch.setattr(fuzz, "passes_elsewhere", lambda *_: False)
     return made
 
@@ -90,11 +96,77 @@ def test_terminal_and_site_draw_the_same_card_from_the_runs_with_faults(runs):
     assert sorted(counts) == sorted(bad.struck.values())
     page = finale.Finale()
     assert page.start(text) == {"file": "mydb_9.py"}
-    assert [page.attack(), page.attack()] == [{"days": 0, "share": 0}, {"days": 1, "share": 0}]
-    assert "svg" not in page.card()
-    assert page.attack() == {"days": 1, "share": 1, "is_over": True}
+    answers = [page.attack() for _ in range(3)]
+    assert [(one["days"], one["share"]) for one in answers] == [(0, 1 / 18), (1, 2 / 18), (1, 1)]
+    for group in answers[-1]["groups"]:
+        page.try_group(group)
     assert page.card() == {"svg": svg, "days": 1, "passed_groups": PASSED_GROUPS}
     assert {"new disk not yet", "sixth server survived", "delete not yet"} <= shown
+
+
+@pytest.mark.parametrize("seeds", [range(3), range(1, 2), range(2, 4)])
+def test_progress_knows_how_many_runs_there_will_be(monkeypatch, seeds):
+    monkeypatch.setattr("kvlab.fuzz.search.judge", lambda plan, **_: Judged(plan, Kind.HOLDS))
+    file = mydb(9).project.solution_file
+    for config in (hurried(9), *(final_fuzz.cluster_of(file, step) for step in final_fuzz.STEPS)):
+        assert run_count(config, seeds) == len(list(search(config, seeds, sizes=())))
+
+
+def press_ctrl_c(*_, **__):
+    raise KeyboardInterrupt
+
+
+def stop_after(monkeypatch, count):
+    def stopped(*arguments, **options):
+        yield from islice(search(*arguments, **options), count)
+        press_ctrl_c()
+
+    monkeypatch.setattr(fuzz, "search", stopped)
+
+
+def test_stop_within_a_seed_gives_a_card_of_those_days_and_does_not_end_the_finale(monkeypatch):
+    stop_after(monkeypatch, 2)
+    done = attacked(OURS, "--seeds", "10")
+    assert (done.exit_code, done.stdout) == (130, "You stopped the attack. Bad days survived: 1.\n")
+    assert not is_done()
+    svg = Path("card.svg").read_text(encoding="utf-8")
+    assert {"1", "kvlab fuzz mydb-9 --seeds 1 # stopped after bad day 1"} <= texts(svg)
+    page = finale.Finale()
+    page.start(OURS)
+    assert TOO_EARLY in page.attack()["card"]["problem"]
+    assert page.attack()["card"] == {"svg": svg, "days": 1, "passed_groups": {}}
+
+
+@pytest.mark.parametrize("count", [0, 1])
+def test_stop_before_the_first_bad_day_says_why_the_card_is_an_old_one(monkeypatch, count):
+    stop_after(monkeypatch, count)
+    Path("card.svg").write_text("old")
+    said = " ".join(attacked(OURS).output.split())
+    assert f"{TOO_EARLY}. The card.svg that you have is from an earlier attack." in said
+    assert Path("card.svg").read_text() == "old"
+
+
+def test_stop_while_a_failure_is_shrunk_gives_no_card_for_the_days_before(monkeypatch):
+    def fails_later(*arguments, **options):
+        calm, bad = islice(search(*arguments, **options), 2)
+        return [calm, bad, replace(bad, kind=Kind.VIOLATED)]
+
+    monkeypatch.setattr(fuzz, "search", fails_later)
+    monkeypatch.setattr("kvlab.fuzz.pipeline.shrink", press_ctrl_c)
+    assert "interrupted: 1 violated\ncard.svg isn't drawn" in attacked(OURS).output
+    assert not Path("card.svg").exists()
+
+
+def test_stop_during_the_badges_leaves_out_those_that_were_not_tried(monkeypatch):
+    def stopped(file, group):
+        return one_group(file, group) if group == "new disk" else press_ctrl_c()
+
+    monkeypatch.setattr(check_groups, "passed_groups", stopped)
+    assert attacked(OURS, "--seeds", "2").exit_code == 130
+    assert is_done()
+    svg = Path("card.svg").read_text(encoding="utf-8")
+    assert {"new disk not yet", "kvlab fuzz mydb-9 --seeds 2"} <= texts(svg)
+    assert "sixth server" not in svg
 
 
 def test_wrong_file_gets_no_card_although_it_promises_nothing():
@@ -104,7 +176,8 @@ def test_wrong_file_gets_no_card_although_it_promises_nothing():
     assert not is_done()
     page = finale.Finale()
     page.start(FORGETFUL)
-    assert {"headline", "run"} <= page.attack().keys()
+    assert page.attack() == {"has_failed": True}
+    assert {"headline", "run"} <= page.failure().keys()
     assert "svg" not in page.card()
 
 

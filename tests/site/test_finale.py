@@ -1,5 +1,6 @@
 """The finale in a browser: the attack, the shop and the card."""
 
+import re
 from unittest.mock import patch
 from urllib.parse import unquote
 
@@ -15,6 +16,8 @@ OURS = example("dynamo").read_text(encoding="utf-8")
 FORGETFUL = f"{OURS}\n    async def put(self, key, value, context): ...\n"
 
 KEEP = "async (text) => (await import('../live/work.js')).keep('mydb-9', { text })"
+KEEP_A_SHORTER_ATTACK = """async (text) => (await import('../live/exercises/stored-card.js'))
+    .keepCard({ text, key: 'mydb-9' }, { svg: 'other', days: 0, passed_groups: {} })"""
 IS_DONE = "async () => (await import('../live/work.js')).isDone(9, 'finale')"
 
 SHORTEN = """
@@ -59,9 +62,39 @@ def native_card(tmp_path, monkeypatch):
         exec(SHORTEN, {})
         native = finale.Finale()
         native.start(OURS)
-        while "is_over" not in native.attack():
+        while "is_over" not in (answer := native.attack()):
             pass
+        for group in answer["groups"]:
+            native.try_group(group)
         return native.card()["svg"]
+
+
+def test_stop_gives_the_card_so_far_which_stays_until_the_code_changes(quiet_page):
+    page = quiet_page
+    attack, card = (page.locator(f"[data-finale={name}]") for name in ("attack", "card"))
+    page.goto("your-database/")
+    page.evaluate(KEEP, OURS)
+    page.evaluate("localStorage.setItem('kvlab-card', '{damaged')")
+    page.reload()
+    button(page, "Attack my database").click()
+    button(page, "Stop").click()
+    expect(attack).to_contain_text("You stopped it. There is no card")
+    button(page, "Attack my database").click()
+    expect(attack).to_contain_text(re.compile("survived: [1-9]"), timeout=PATIENCE_MS)
+    button(page, "Stop").click()
+    assert 0 < attack.locator("progress").evaluate("(bar) => bar.value") < 1
+    days = attack.locator(".kv-days-survived").inner_text().split()[-1]
+    picture = card.get_by_role("img", name=f"My database survived {days} bad day")
+    expect(picture).to_be_visible()
+    assert not page.evaluate(IS_DONE)
+
+    page.evaluate(KEEP_A_SHORTER_ATTACK, OURS)
+    page.reload()
+    expect(picture).to_be_visible()
+    with page.context.new_page() as other_tab:
+        other_tab.goto(page.url)
+        other_tab.evaluate(KEEP, FORGETFUL)
+    expect(card).to_have_text(re.compile("^Your code has changed"))
 
 
 def test_only_a_file_that_survives_gets_a_card_and_the_shop_runs_on_it(quiet_page, native_card, address):

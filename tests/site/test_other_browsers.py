@@ -23,7 +23,9 @@ HIDDEN = "return document.querySelector('.kv-terminal').getBoundingClientRect().
 """How much of the lab is below the window, in pixels."""
 
 INK_OF_NUMBER = """document.querySelector("article").dataset.finale = "card";
-await (await import("../live/exercises/card.js")).showCard({ svg: args[0], days: 88, passed_groups: {} });
+const { drawCard } = await import("../live/exercises/card.js");
+const card = await drawCard({ svg: args[0], days: 88, passed_groups: {} });
+document.querySelector("[data-finale=card]").replaceChildren(...card);
 const card = document.querySelector("[data-finale=card] img");
 await card.decode();
 const pen = Object.assign(document.createElement("canvas"), { width: 400, height: 200 }).getContext("2d");

@@ -16,6 +16,7 @@ export class BadDays {
 
   /** Show an answer of `Finale.attack`. */
   show({ days, share, film }) {
+    this.share = share;
     this.bar.value = share;
     this.count.textContent = `Bad days survived: ${days}`;
     if (!film) return;
@@ -25,6 +26,15 @@ export class BadDays {
     player.querySelector(".kv-said").ariaLive = "off"; // it would talk for minutes
     // With reduced motion, the first one stands still and stays. Its slider shows each step.
     if (!player.reducedMotion.matches) player.addEventListener("kv-rest", () => this.afterFilm(player));
+  }
+
+  /** Let the bar move by itself, while Python works on something that has no count. */
+  showWaiting() {
+    this.bar.removeAttribute("value");
+  }
+
+  endWaiting() {
+    this.bar.value = this.share;
   }
 
   afterFilm(player) {

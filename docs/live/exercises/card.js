@@ -70,8 +70,8 @@ async function drawPng(svg) {
   return new Promise((resolve) => canvas.toBlob(resolve, "image/png"));
 }
 
-/** Show the card that `Finale.card` has returned, and the button that downloads it. */
-export async function showCard({ svg, days, passed_groups }) {
+/** Return the elements for an answer of `Finale.card`: the picture, and the button that downloads it. */
+export async function drawCard({ svg, days, passed_groups }) {
   const src = URL.createObjectURL(await drawPng(svg));
   const each = Object.entries(passed_groups).map(
     ([day, isSurvived]) => `${day}: ${isSurvived ? "survived" : "not yet"}. `,
@@ -79,6 +79,5 @@ export async function showCard({ svg, days, passed_groups }) {
   const alt = `My database survived ${days} bad days. ${each.join("")}${bookName()}, ${bookAddress()}`;
   const image = Object.assign(element("img"), { src, alt });
   const download = Object.assign(link(src, "kv-main", "Download your card"), { download: "my-store.png" });
-  const place = document.querySelector("[data-finale=card]");
-  place.replaceChildren(element("p", "", image), element("p", "kv-ways", download));
+  return [element("p", "", image), element("p", "kv-ways", download)];
 }

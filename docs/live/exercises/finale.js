@@ -4,9 +4,11 @@ import { Debugger } from "./debugger/debugger.js";
 import { handOver } from "./debugger/handover.js";
 import "./own-cluster.js";
 import { BadDays } from "./bad-days.js";
-import { showCard } from "./card.js";
+import { drawCard } from "./card.js";
+import { cardOf, dropCard, hasCard, isCardSaved, keepCard } from "./stored-card.js";
 import { GROWS, MYDB_STEPS } from "../chapters.js";
 import { Engine } from "../engine/engine.js";
+import { element } from "../game/elements.js";
 import { ownFile } from "../mydb.js";
 import { megabytes } from "../text.js";
 import { buildKey, track } from "../track.js";
@@ -14,6 +16,8 @@ import { link } from "../ways.js";
 import { isDone, note, ownCode } from "../work.js";
 
 const CHAPTER = 9, EDITOR = `../exercises/?chapter=${buildKey(CHAPTER)}`;
+const STOPPED = "You stopped it.";
+const FOUND = "The fuzzer has found a bad day that your database doesn't survive.";
 const place = (name) => document.querySelector(`[data-finale=${name}]`);
 
 /** Return the reader's newest finished file, as `newest_step` in kvlab/course/finale does. */
@@ -42,15 +46,15 @@ function offer(where, label, work) {
   engine.watch(({ state, loaded, total }) => {
     if (state === "loading" && total) say(`Loading Python: ${megabytes(loaded)} of ${megabytes(total)} MB`);
   });
-  stop.addEventListener("click", () => engine.end("You stopped it."));
+  stop.addEventListener("click", () => engine.end(STOPPED));
   start.addEventListener("click", async () => {
     [start.disabled, stop.hidden] = [true, false];
     room.replaceChildren();
     say("Your database is starting …");
     try {
-      const { key, ...mine } = built();
+      const code = built(), { key, ...mine } = code;
       name = key ? `finale/${key}` : "finale";
-      await work({ ask, say, room, engine, name, key, mine });
+      await work({ ask, say, room, engine, name, code, mine });
     } catch ({ message }) {
       say(message);
     }
@@ -58,27 +62,58 @@ function offer(where, label, work) {
   });
 }
 
-async function attack({ ask, say, room, engine, key, mine }) {
-  showNoCard();
-  const { file } = await ask("start", mine);
-  say(`The fuzzer attacks your ${file ?? "pieces"}. That can take a few minutes.`);
-  const badDays = new BadDays(room);
-  for (let isOver = false; !isOver; ) {
-    const answer = await ask("attack", { with_film: badDays.wantsFilm });
-    if (answer.headline) {
-      say(answer.run ? "The fuzzer has found a bad day that your database doesn't survive." : answer.headline);
-      room.replaceChildren();
-      showFailure(room, answer, { engine, key, text: mine.text });
-      return;
-    }
-    badDays.show(answer);
-    isOver = answer.is_over;
+const survived = ({ days }) => `Your database has survived ${days} bad ${days === 1 ? "day" : "days"}.`;
+
+async function attack({ ask, say, room, engine, code, mine }) {
+  let soFar = "There is no card: the attack ended before your database had survived a bad day.";
+  function keep(card) {
+    if (!card.problem) keepCard(code, card);
+    const which = cardOf(code)?.days > card.days ? "The card of an earlier, longer attack" : "Its card";
+    soFar = card.problem ?? `${survived(card)} ${which} is below.`;
   }
-  if (file) say("For the card, your file now gets a new disk, a sixth server and a delete …");
-  const card = await ask("card");
-  note(CHAPTER, "finale");
-  await showCard(card);
-  say(`✓ Your database has survived ${card.days} bad days. That's no proof, because other days exist. Its card is below.`);
+  let badDays;
+  try {
+    const { file } = await ask("start", mine);
+    say(`The fuzzer attacks your ${file ?? "pieces"}. That can take a few minutes. Stop gives you the card for the days so far.`);
+    badDays = new BadDays(room);
+    let answer;
+    do {
+      answer = await ask("attack", { with_film: badDays.wantsFilm });
+      if (answer.has_failed) {
+        dropCard(code);
+        soFar = `${FOUND} So there is no card. Attack again to see that day.`;
+        return await explainFailure({ ask, say, room, engine, code });
+      }
+      badDays.show(answer);
+      keep(answer.card);
+    } while (!answer.is_over);
+    if (answer.card.problem) {
+      dropCard(code);
+      return say(soFar);
+    }
+    note(CHAPTER, "finale");
+    for (const [done, group] of answer.groups.entries()) {
+      say(`${survived(answer)} Now the checks for badge ${done + 1} of ${answer.groups.length}: ${group}.`);
+      badDays.showWaiting();
+      keep(await ask("try_group", { group }));
+    }
+    say(`✓ ${survived(answer)} That's no proof, because other days exist. Its card is below.`);
+  } catch (error) {
+    if (error.message !== STOPPED) throw error;
+    say(`${STOPPED} ${soFar}`);
+  } finally {
+    badDays?.endWaiting();
+    await showCard();
+  }
+}
+
+async function explainFailure({ ask, say, room, engine, code }) {
+  showCard();
+  say("A run fails. The fuzzer makes it smaller, so it's easier to read …");
+  room.replaceChildren();
+  const failure = await ask("failure");
+  say(failure.run ? FOUND : failure.headline);
+  showFailure(room, failure, { engine, ...code });
 }
 
 /** Draw the `run`, with a link that opens it in the editor. Pieces only have a `diagram`. */
@@ -92,8 +127,29 @@ function showFailure(room, { run, scenario, diagram }, { engine, key, text }) {
   }
 }
 
-function showNoCard() {
-  place("card").innerHTML = "<p>Your card appears here when your database has survived the attack.</p>";
+let newestDrawing;
+
+/** Show the card of the reader's code as it is now, or say why there is none. */
+async function showCard() {
+  const card = cardOf(built()), drawing = card && drawCard(card).catch(() => null); // a stored picture may be damaged
+  newestDrawing = drawing;
+  const elements = await drawing;
+  if (drawing !== newestDrawing) return;
+  if (elements) {
+    place("card").replaceChildren(...elements);
+    if (!isCardSaved()) place("card").append(element("p", "", "This browser can't store your card. Download it before you leave."));
+  } else if (!card && hasCard()) {
+    place("card").innerHTML = "<p>Your code has changed since your last card. Attack it again for a new one.</p>";
+  } else {
+    place("card").innerHTML = "<p>Your card appears here when your database has survived the attack, or when you stop it.</p>";
+  }
+}
+
+/** Call `show` now, and when the reader may have worked in another tab, or comes back from the editor. */
+function keepCurrent(show) {
+  show();
+  addEventListener("storage", show);
+  addEventListener("pageshow", ({ persisted }) => persisted && show());
 }
 
 async function openShop({ ask, say, room, engine, name, mine }) {
@@ -112,12 +168,12 @@ function offerToGrow() {
   place("grows").replaceChildren(open, hasPassed ? "✓ Your file has passed." : "");
 }
 
-offerToGrow();
+keepCurrent(offerToGrow);
 const mine = built();
 if (ownCode(CHAPTER)) document.querySelector("[data-parts]").closest("details").open = true;
 if (mine) {
   offer(place("attack"), "Attack my database", attack);
-  showNoCard();
+  keepCurrent(showCard);
   if (!mine.pieces) offer(place("shop"), "Open the shop", openShop);
 } else {
   place("attack").innerHTML = `<p>This browser has no file of yours for chapter 9 yet. <a href="${EDITOR}">Write it</a>, and come back.

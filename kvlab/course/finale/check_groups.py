@@ -9,14 +9,20 @@ from kvlab.course.projects.project import MYDB_STEPS
 from kvlab.course.projects.run_checks import run_checks
 
 
-def passed_groups(path: Path) -> dict[str, bool]:
-    """Return whether this file passes all checks of each group, by the group's name. Raises PieceError."""
-    optional_step = task(len(MYDB_STEPS))
+def checks_by_group() -> dict[str, list[str]]:
+    """Return the names of each group's checks. A group is a badge on the card."""
     checks_of: dict[str, list[str]] = {}
-    for check in optional_step.checks:
+    for check in task(len(MYDB_STEPS)).checks:
         if check.group:
             checks_of.setdefault(check.group, []).append(check.name)
+    return checks_of
+
+
+def passed_groups(path: Path, only: str | None = None) -> dict[str, bool]:
+    """Return whether this file passes all checks of each group, or of `only` that one. Raises PieceError."""
+    optional_step = task(len(MYDB_STEPS))
     return {
         group: all(check.passed for check in run_checks(optional_step, path, only=names, shrinks=False))
-        for group, names in checks_of.items()
+        for group, names in checks_by_group().items()
+        if only in (None, group)
     }
