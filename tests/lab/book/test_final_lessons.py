@@ -7,13 +7,15 @@ from click.testing import CliRunner
 
 from kvlab.cli import main
 from kvlab.course.curriculum import LESSONS, OWN_DESIGN
+from kvlab.course.exercise_interface import mydb
 from kvlab.lab.book import markdown
 from kvlab.lab.book.blocks import folds_with, words_in
 from kvlab.lab.book.layout import lay_out
 from kvlab.lab.book.links import PlayFigure, WatchRun
+from kvlab.lab.book.pages.command_output import AttackPage
 from kvlab.lab.drawing.theme import Theme
 from kvlab.script.find_demos import chapters_folder
-from tests.lab.pilot import click_on, lab, shows, sim, text
+from tests.lab.pilot import click_on, lab, shows, sim, text, until
 
 
 @pytest.fixture(autouse=True)
@@ -73,6 +75,29 @@ def test_finale_stands_between_chapters_9_and_10_and_can_be_skipped():
         await shows(pilot, app, "Chapter 10, step 1")
 
     lab(read, lambda stage: sim(stage, 1), with_book=True, size=(80, 24))
+
+
+@pytest.mark.long
+@pytest.mark.processes
+def test_attack_counts_its_bad_days_and_stop_gives_their_card(tmp_path, monkeypatch):
+    monkeypatch.setenv("TERM", "xterm")
+    (tmp_path / "kvlab.txt").touch()
+    file = tmp_path / mydb(9).place / mydb(9).piece
+    file.parent.mkdir(parents=True)
+    file.write_bytes(mydb(9).project.solution_file.read_bytes())
+
+    async def attack(pilot, app):
+        await shows(pilot, app, "+  The finale")
+        await pilot.press("9", "down", "enter")
+        await shows(pilot, app, "Let Plum grow")
+        app.book.context.push(AttackPage(app.book.context))
+        await until(pilot, app, lambda: re.search("survived: [1-9]", text(app)), "a bad day", limit_s=120)
+        await pilot.press("enter")
+        await shows(pilot, app, "You stopped the attack", "Done")
+        assert "%" not in text(app), "the bar is gone"
+
+    lab(attack, lambda stage: sim(stage, 1), with_book=True, size=(80, 24))
+    assert "stopped after bad day" in (tmp_path / "my-store.svg").read_text(encoding="utf-8")
 
 
 @pytest.mark.processes

@@ -8,6 +8,8 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import os
+import re
+import signal
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -29,6 +31,8 @@ from kvlab.usercode.load_file import Saves
 from kvlab.world.child_imports import same_imports
 
 COLORS: dict[int | None, str] = {1: "red", 2: "green"}
+ERASED_LINE = re.compile(r"^.*\n.*\x1b\[1A\x1b\[2K", re.MULTILINE)
+"""A line, and then the codes for "cursor up" and "erase". A progress bar ends like that."""
 
 
 class CommandPage(BookPage):
@@ -39,13 +43,14 @@ class CommandPage(BookPage):
         self._context, self.running = context, False
         self._output = b""
         self._task: asyncio.Task[None] | None = None
+        self._process: subprocess.Popen[bytes] | None = None
 
     def arguments(self) -> list[str]:
         return [self.title, str(self._context.chapter.number)]
 
     def output(self) -> Iterator[Block]:
         text = self._output.decode(errors="replace").replace("\r\n", "\n")
-        if text:
+        if text := ERASED_LINE.sub("", text):
             yield Verbatim(list(_recolored(Text.from_ansi(text)).split("\n")))
         if self.running:
             yield said("Running ...", "dim")
@@ -59,7 +64,7 @@ class CommandPage(BookPage):
 
     async def _run(self) -> None:
         context = self._context
-        with context.explained(), _printing(self.arguments(), context) as terminal:
+        with context.explained(), _printing(self.arguments(), context) as (self._process, terminal):
             while data := await _read(terminal):
                 self._output += data
                 context.redraw()
@@ -84,8 +89,11 @@ def _recolored(text: Text) -> Text:
 
 
 @contextlib.contextmanager
-def _printing(arguments: list[str], context: BookContext) -> Iterator[int]:
-    """Run kvlab on a terminal as wide as the page, because only there it wraps and colors. Yields our end."""
+def _printing(arguments: list[str], context: BookContext) -> Iterator[tuple[subprocess.Popen[bytes], int]]:
+    """Run kvlab on a terminal as wide as the page, because only there it wraps and colors.
+
+    Yields the process, and our end of the terminal.
+    """
     ours, its = os.openpty()
     with contextlib.ExitStack() as stack:
         stack.callback(os.close, ours)
@@ -103,7 +111,7 @@ def _printing(arguments: list[str], context: BookContext) -> Iterator[int]:
             os.close(its)
         stack.callback(process.wait)
         stack.callback(process.kill)
-        yield ours
+        yield process, ours
 
 
 async def _read(terminal: int) -> bytes:
@@ -144,6 +152,7 @@ class AttackPage(CommandPage):
         super().__init__(context, "attack")
         noted = context.workspace.noted() if context.workspace else {}
         self._command = finale_command(context.reader.way().track, noted)
+        self._is_stopped = False
         self.start()
 
     def arguments(self) -> list[str]:
@@ -153,7 +162,19 @@ class AttackPage(CommandPage):
         yield Heading("The fuzzer attacks your database")
         yield said(self._command, "dim")
         yield from self.output()
-        yield Button("Stop" if self.running else "Done", CallPage(self._context.pop))
+        if self._is_stopped and not self._output:
+            yield said("You stopped it before the first bad day, so there is no card.")
+        if self.running:
+            yield Button("Stop", CallPage(self._stop), "You get the card for the days so far.")
+        else:
+            yield Button("Done", CallPage(self._context.pop))
+
+    def _stop(self) -> None:
+        """Press Ctrl-C for the reader, but only once: a second one could cost the card."""
+        if self._process is not None and not self._is_stopped:
+            self._is_stopped = True
+            # Before its first output, Python is still starting, and would print a traceback.
+            self._process.send_signal(signal.SIGINT if self._output else signal.SIGTERM)
 
 
 class BreakPage(CommandPage):
