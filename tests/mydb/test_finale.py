@@ -13,7 +13,7 @@ from kvlab.cli import fuzz, main
 from kvlab.course.curriculum import FINALE
 from kvlab.course.exercise_interface import exercise, mydb
 from kvlab.course.finale import check_groups, final_fuzz
-from kvlab.course.finale.attack_progress import TOO_EARLY, run_count
+from kvlab.course.finale.attack_progress import TOO_EARLY, AttackProgress, run_count
 from kvlab.course.workspace import PROGRESS, Workspace
 from kvlab.fuzz.judge import Judged, Kind
 from kvlab.fuzz.search import hurried, search
@@ -110,6 +110,13 @@ def test_progress_knows_how_many_runs_there_will_be(monkeypatch, seeds):
     file = mydb(9).project.solution_file
     for config in (hurried(9), *(final_fuzz.cluster_of(file, step) for step in final_fuzz.STEPS)):
         assert run_count(config, seeds) == len(list(search(config, seeds, sizes=())))
+
+
+def test_runs_that_decide_nothing_get_no_card_and_the_reason():
+    config = final_fuzz.cluster_of(mydb(9).project.solution_file, "mydb-9")
+    progress = AttackProgress(config, [1])
+    progress.add(replace(next(search(config, [1], sizes=())), kind=Kind.UNDECIDED))
+    assert "No run could decide" in progress.why_no_card
 
 
 def press_ctrl_c(*_, **__):
