@@ -55,7 +55,7 @@ class Progress(msgspec.Struct, frozen=True):
     origin: str = ""
     """What a file of mydb began as."""
     is_tracing: bool = False
-    """The failure has no trace yet, so the keys have to wait."""
+    """The failure has no trace yet."""
 
     @property
     def is_mydb(self) -> bool:
@@ -154,11 +154,14 @@ class Progress(msgspec.Struct, frozen=True):
             rows=rows,
             tracing=self.is_tracing,
         )
-        if not self.is_tracing:
-            yield from self._end(columns)
+        yield from self._end(columns)
 
     def _end(self, columns: int) -> Iterator[Line]:
         yield "", ""
+        if self.is_tracing:
+            tip = "Press h for a tip. " if "h" in self.keys else ""
+            yield f"{tip}More keys come with the report. To quit, press q.", "dim"
+            return
         if shows_task(self.verdict):
             yield self.keys_line
             return
@@ -294,7 +297,7 @@ def _watch(watcher: PieceWatcher) -> Stop | None:
             say("That key does nothing here. Switch your keyboard to Latin letters, and try again.")
         elif missing:
             missing = key != "\n"  # Enter looks again
-        elif now is None or (key != "\n" and key not in now.keys):
+        elif now is None or key not in ("\n", "w", *now.keys):
             continue
         elif key in ("n", "S") and now.way is not None:
             return now.way.on if key == "n" else now.way.skip
@@ -334,34 +337,52 @@ def _show_text(key: str, mine: Workspace, now: Progress) -> None:
         solution_command.main([str(of.found_by)], standalone_mode=False)
 
 
+class _WhileChecking(contextlib.ExitStack):
+    """The screen and the keys until a design's report is complete. Other keys than h and q wait for that."""
+
+    def __init__(self, watcher: PieceWatcher) -> None:
+        super().__init__()
+        footer = "If you save again, it starts over. To quit, press q."
+        self._show_status = self.enter_context(check_status.showing_progress(watcher.chapter, footer=footer))
+        self._watcher, self.shows_a_tip = watcher, False
+        self._early: Progress | None = None
+
+    def report(self, status: CheckStatus) -> None:
+        watcher, key = self._watcher, keyboard.peek()
+        if key in ("q", keyboard.END):
+            watcher.close()
+        elif status.verdict is None or not check_status.is_shown(watcher.chapter):
+            self._show_status(status)
+        elif self._early is None:
+            self._early = replace(_progress(watcher, status.verdict), is_tracing=True)
+            self.close()
+            _show(self._early, watcher.piece)
+        elif key == "h" and key in self._early.keys:
+            self.shows_a_tip = True
+            _show_text(keyboard.pressed(0), watcher.workspace, self._early)
+
+
 def _checked(
     watcher: PieceWatcher, *, whole: bool = False, caching: Caching = Caching.REUSE
 ) -> Progress | None:
     """Check the piece, and show the verdict. None: the file has changed in the meantime."""
     of = watcher.chapter
 
-    def early(verdict: PieceVerdict) -> list[Line]:
-        return _screen(replace(_progress(watcher, verdict), is_tracing=True), watcher.piece)
-
-    def report(status: CheckStatus) -> None:
-        show(status)
-        if keyboard.peek() in ("q", keyboard.END):
-            watcher.close()
-
     if check_status.is_shown(of):
         click.clear()  # so you don't take the last verdict for that of this save
     else:
         click.echo(f"checking {of.piece} ...")
-    with check_status.showing_progress(
-        of, early, "If you save again, it starts over. To quit, press q."
-    ) as show:
-        verdict = watcher.check(whole=whole, report=report, caching=caching)
+    with _WhileChecking(watcher) as meanwhile:
+        verdict = watcher.check(whole=whole, report=meanwhile.report, caching=caching)
     if verdict is None:
         return None
     now = _progress(watcher, verdict)
     if now.is_project:
         now = replace(now, replay=saved_failure(of, verdict, watcher.workspace.folder))
-    _show(now, watcher.piece, whole=whole)
+    if meanwhile.shows_a_tip:
+        show_lines([("", ""), ("The report is ready. Press w to read it.", "bold"), now.keys_line])
+    else:
+        _show(now, watcher.piece, whole=whole)
     return now
 
 
