@@ -17,6 +17,7 @@ import importlib
 import inspect
 import math
 import os
+import select
 import signal
 import sys
 import tempfile
@@ -405,7 +406,7 @@ def main(ahead_of: Key | None = None) -> None:
     """Wait for a job, and do it. Meanwhile, load what the checks of this exercise need."""
     sys.unraisablehook = lambda _: None  # after a simulation, unfinished coroutines are normal
     signal.signal(signal.SIGALRM, signal.SIG_IGN)  # turns off the simulator's guard. Ours counts CPU time
-    if ahead_of is not None:
+    if ahead_of is not None and not select.select([sys.stdin], [], [], 0)[0]:  # the job may be there already
         _warm_up(exercise(ahead_of))
     gc.freeze()
     gc.enable()
