@@ -6,6 +6,7 @@ Invariant: the recorded run has the same events as the plain one, and that is th
 from __future__ import annotations
 
 import asyncio
+import gc
 import math
 import sys
 from collections.abc import Awaitable, Callable, Sequence
@@ -189,6 +190,9 @@ def run_world(
         record.on_giving_up = stop
     tracer, breakpointhook = sys.gettrace(), sys.breakpointhook
     sys.breakpointhook = lambda *_, **__: None  # you have seen this run already
+    pauses_collector = record is not None and gc.isenabled()
+    if pauses_collector:
+        gc.disable()  # it would close the waiting methods of earlier runs, and that looks as if they ran
     sys.settrace(record.trace if record else None)
     try:
         ended = _Ended(world.run(task), events, was_stopped=False)
@@ -197,6 +201,8 @@ def run_world(
     finally:
         sys.settrace(tracer)
         sys.breakpointhook = breakpointhook
+        if pauses_collector:
+            gc.enable()
     if record is not None:
         record.report = ended.report
     return ended
