@@ -6,10 +6,13 @@ both with the real package.
 
 from __future__ import annotations
 
+from functools import lru_cache
+
 MASK = 0xFFFF_FFFF_FFFF_FFFF
 FIRST, SECOND = 0x87C3_7B91_1142_53D5, 0x4CF5_AD43_2745_937F
 
 
+@lru_cache(maxsize=8192)  # a design hashes the same long keys again and again, which costs nothing in C
 def hash(key: str | bytes, seed: int = 0, signed: bool = True) -> int:
     """Return the 32-bit hash."""
     data = key.encode() if isinstance(key, str) else key
