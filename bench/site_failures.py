@@ -38,12 +38,13 @@ BUILD = ("mkdocs build --quiet", "hatchling build -t wheel -d site", "kvlab.web.
 
 SECONDS_TO_FAIL = """async (text) => {
     const page = document.querySelector("kv-exercise"), frame = () => new Promise(requestAnimationFrame);
-    await page.checker.ask("solution", { chapter: page.chapter }); // so the bad day has ended
+    while (!page.checker.engine.isIdle()) await frame(); // so the bad day has ended
     page.editor.setValue(text, -1);
     page.keep({ checkpoint: undefined }); // or a new milestone would show its task
     const began = performance.now();
     page.checkButton.click();
     while (!page.querySelector(".kv-verdict-bar[data-outcome=failed]")) await frame();
+    while (page.querySelector(".kv-pane[aria-busy]")) await frame(); // the trace comes after the verdict
     await frame();
     await new Promise((resolve) => setTimeout(resolve)); // the frame is painted
     return (performance.now() - began) / 1000;
@@ -71,7 +72,7 @@ def ms_to_show_a_step(browser: Browser, address: str) -> float:
         return median(float(page.evaluate(MS_TO_SHOW_A_STEP, at / STEPS)) for at in range(STEPS))
 
 
-def _site_of_the_release() -> Path | None:
+def site_of_the_release() -> Path | None:
     """Build it once, which takes minutes."""
     folder = ROOT / "build" / f"release-{RELEASE}"
     if not (folder / "built").exists():
@@ -96,7 +97,7 @@ def compared_with_the_release(browser: Browser, address: str) -> Iterator[Figure
         with browser.new_context(base_url=site, service_workers="block") as reader:
             return _seconds_to_fail(reader.new_page(), chapter)
 
-    if (site := _site_of_the_release()) is None:
+    if (site := site_of_the_release()) is None:
         return
     with serving(site) as released:
         for chapter in MISTAKES:

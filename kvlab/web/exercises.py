@@ -8,42 +8,40 @@ from __future__ import annotations
 
 import ast
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
 import msgspec
 
 from kvlab.course import breaking, measuring, predict, workspace_zip
-from kvlab.course.chapters import ExerciseHint, rule_and_likely
+from kvlab.course.chapters import rule_and_likely
 from kvlab.course.curriculum import Noted
 from kvlab.course.digests import names_code
-from kvlab.course.exercise_interface import Exercise, ProjectExercise, exercise, exercises, our_mydb
-from kvlab.course.mydb.task import Task, task_named
+from kvlab.course.exercise_interface import Exercise, ProjectExercise, exercise, exercises
+from kvlab.course.mydb.task import task_named
 from kvlab.course.pieces import loader
 from kvlab.course.progress.file import FROM, PROGRESS, done_in
-from kvlab.course.projects.project import MYDB_STEPS
 from kvlab.course.released_files import is_given, is_starter
 from kvlab.course.runner import piece_checker
-from kvlab.course.runner.choose_hint import hints_for
-from kvlab.course.runner.project_checker import Grading
-from kvlab.course.verdict import Check, CheckOutcome, Checkpoint, Key, PieceVerdict
-from kvlab.course.verdict_text import Line, failure_lines, prints_of, summary, verdict_lines
+from kvlab.course.verdict import Check, Key
 from kvlab.design.examples import EXAMPLES, UNFINISHED
 from kvlab.errors import KvlabError, UserError
-from kvlab.explain.pipeline import Recording, collecting_recordings
 from kvlab.script.parse import ScriptError
 from kvlab.script.validate import read_scenario
 from kvlab.text.textfile import text_of
 from kvlab.text.wrapping import UNBROKEN, rewrapped, sentences
-from kvlab.web.milestone_view import milestone_view
-from kvlab.world.print_capture import Prints
+from kvlab.web.verdict_view import (
+    COLUMNS,
+    hints_view,
+    lines_of_check,
+    lines_of_verdict,
+    square_of,
+    verdict_view,
+)
 
 FOLDER = Path("/exercises")
 """Where the reader's code is checked. These files are gone when the page closes."""
-
-COLUMNS = 78
-"""The width of the messages. A page asks for fewer columns if it has less room."""
 
 
 def about(number: Key) -> dict[str, Any]:
@@ -57,7 +55,7 @@ def about(number: Key) -> dict[str, Any]:
         "file": chapter.piece,
         "folder": Path(chapter.place).name,
         "starter": chapter.starter_text,
-        "hints": _shown(chapter.hints),
+        "hints": hints_view(chapter.hints),
     }
     if isinstance(chapter, ProjectExercise):
         rules = [spec.rule for spec in chapter.project.checks]
@@ -75,12 +73,8 @@ def about(number: Key) -> dict[str, Any]:
     }
 
 
-def _shown(hints: list[ExerciseHint]) -> list[dict[str, str]]:
-    return [{"title": hint.title, "text": rewrapped(hint.text, UNBROKEN)} for hint in hints]
-
-
 class Exercises:
-    """What the exercise pages ask for."""
+    """What the exercise pages ask for. The checks of a design are in design_checks.py."""
 
     def __init__(self, folder: Path = FOLDER) -> None:
         self.folder = folder
@@ -92,88 +86,22 @@ class Exercises:
             return task_named(number).solution_file.read_text(encoding="utf-8")
         return loader.chapter(number).file("solution.py").read_text(encoding="utf-8")
 
-    def _saved(self, of: Exercise, text: str) -> Path:
-        path = self.folder / f"{of.module}.py"
-        path.write_text(text, encoding="utf-8")
-        return path
-
-    def bad_day(self, name: str, text: str) -> dict[str, Any]:
-        """Run only this step's bad day. Say how it ends, with its `run`, or that it has `survived`."""
-        of = our_mydb()[name]
-        path = self._saved(of, text)
-        with collecting_recordings() as recordings:
-            verdict = Grading(of, path, only=[task_named(name).bad_day]).verdict()
-        if not verdict.checks or verdict.checks[0].outcome is CheckOutcome.TO_DO:
-            return {"said": "The bad day can't run on the file that you opened. Press Check to see why."}
-        [check] = verdict.checks
-        if check.passed:
-            said = "The file that you opened survives the bad day. Press Check for the other checks."
-            return {"said": said} | _survived(check)
-        said = f"The file that you opened doesn't survive the bad day. The goal: {check.rule}"
-        return {"said": said} | _drawn_failure(check, path, recordings)
-
-    def survival(self, name: str, text: str, survived: str) -> dict[str, Any]:
-        """Return the `run` of a bad day that this text has `survived`."""
-        from kvlab.web.debugger import check_views
-
-        check = msgspec.json.decode(survived, type=Check)
-        return {"run": _as_json(check_views.view_of_pass(check, self._saved(our_mydb()[name], text)))}
-
     def check(
-        self,
-        number: Key,
-        text: str,
-        report: Callable[[Any], object] = lambda _: None,
-        columns: int = COLUMNS,
-        pulse: Callable[[], object] = lambda: None,
-        earlier: str = "",
-        checkpoint: str = "",
+        self, number: int, text: str, report: Callable[[Any], object] = lambda _: None, columns: int = COLUMNS
     ) -> dict[str, Any]:
-        """Check this text, and explain the first failure: as a design's `run`, or in `lines`.
+        """Check a chapter's piece, and explain the first failure in `lines`.
 
-        `report` gets each check as soon as it's done, with the lines that explain its failure. One of a
-        project's checks can take a slow phone minutes, so `pulse` is called while it makes progress.
-        `earlier` is the text that a file of mydb began as. A report prefers the lines that are new.
-        `checkpoint` is the one from its last check. For such a file, `report` gets each milestone.
+        `report` gets each check as soon as it's done, with the lines that explain its failure.
         """
-        chapter = exercise(number)
-        path = self._saved(chapter, text)
+        chapter = loader.chapter(number)
+        path = self.folder / f"{chapter.module}.py"
+        path.write_text(text, encoding="utf-8")
 
         def hear(check: Check) -> None:
-            is_drawn = isinstance(chapter, ProjectExercise)
-            details: dict[str, Any] = {"lines": [] if is_drawn else _why(check, columns)}
-            if check.passed and check.measurement:
-                details["measurement"] = msgspec.to_builtins(check.measurement)
-            report(_in_list(check) | details)
+            report(square_of(check) | {"lines": lines_of_check(check, columns)})
 
-        run: dict[str, Any] = {}
-        if isinstance(chapter, ProjectExercise):
-            kept = Checkpoint.from_json(checkpoint)
-            with collecting_recordings() as recordings:
-                verdict = Grading(
-                    chapter,
-                    path,
-                    whole=False,
-                    report=hear,
-                    earlier=earlier,
-                    checkpoint=kept,
-                    on_status=lambda _: pulse(),
-                ).verdict()
-            run = _to_watch(chapter, verdict, path, recordings)
-        else:
-            verdict = piece_checker.PieceRun(chapter, path, whole=False, report=hear).grade()
-        found = verdict.problem or (verdict.first and verdict.first.failure)
-        return {
-            "passed": verdict.passed,
-            "said": summary(verdict) if verdict.checks else "no check could run",
-            "line": found.line if found else 0,
-            "lines": [] if "run" in run else _explained(verdict, columns),
-            "printed": msgspec.to_builtins(prints_of(verdict) if verdict.passed else Prints()),
-            "checks": [_in_list(check) for check in verdict.checks],
-            "hints": [] if number in MYDB_STEPS else _shown(hints_for(chapter, verdict)),
-            **run,
-            **milestone_view(verdict, text),
-        }
+        verdict = piece_checker.PieceRun(chapter, path, whole=False, report=hear).grade()
+        return verdict_view(chapter, verdict) | {"lines": lines_of_verdict(verdict, columns)}
 
     def predict(self, number: int) -> list[dict[str, Any]]:
         """Return the chapter's questions, with the answer to each choice. `told` explains what happened."""
@@ -276,48 +204,3 @@ def _is_work(of: Exercise, name: str, text: str, noted: Noted) -> bool:
         return False
     has_own_words = not set(re.findall(r"\w+", text)) <= set(re.findall(r"\w+", of.starter_text))
     return has_own_words or not is_starter(of, text)  # a formatter adds no word, but a comment does
-
-
-def _to_watch(
-    of: ProjectExercise, verdict: PieceVerdict, path: Path, recordings: Sequence[Recording]
-) -> dict[str, str]:
-    """Return the `run` of the first failure, or the bad day that the reader's database has `survived`."""
-    project = of.project
-    if isinstance(project, Task) and verdict.passed:
-        return _survived(verdict.checks[project.check_names.index(project.bad_day)])
-    if verdict.problem is not None:
-        from kvlab.web.debugger import check_views
-
-        return {"run": _as_json(check_views.view_of_problem(verdict.problem))}
-    return _drawn_failure(verdict.first, path, recordings) if verdict.first else {}
-
-
-def _survived(check: Check) -> dict[str, str]:
-    return {"survived": _as_json(check)} if check.scenario else {}
-
-
-def _drawn_failure(check: Check, path: Path, recordings: Sequence[Recording]) -> dict[str, str]:
-    from kvlab.web.debugger import check_views  # checking a piece doesn't wait for these imports
-
-    view = check_views.view_of_check(check, path, recordings)
-    return {"run": _as_json(view)} if view else {}
-
-
-def _as_json(value: object) -> str:
-    """The page parses this much faster than it converts Python's objects."""
-    return msgspec.json.encode(value).decode()
-
-
-def _in_list(check: Check) -> dict[str, str]:
-    return {"rule": check.rule, "outcome": check.outcome.value}
-
-
-def _explained(verdict: PieceVerdict, columns: int) -> list[Line]:
-    """Return the first failure, as lines with colors. The page lists the checks."""
-    if verdict.problem is not None or verdict.broken:
-        return verdict_lines(verdict, "", columns=columns)[2:]
-    return _why(verdict.first, columns) if verdict.first else []
-
-
-def _why(check: Check, columns: int) -> list[Line]:
-    return list(failure_lines(check, "", 1, columns)) if check.failure else []

@@ -41,6 +41,11 @@ def headline(page: Page) -> Locator:
     return page.locator(".kv-run-headline")
 
 
+def traced(page: Page) -> None:
+    """Wait for a design's verdict, and then for its trace."""
+    expect(page.locator(".kv-check-progress > *, .kv-pane[aria-busy]")).to_have_count(0, timeout=PATIENCE_MS)
+
+
 def marked_lines(page: Page) -> list[int]:
     """Return the lines that the editor marks as having led to a failure."""
     editor = "document.querySelector('kv-exercise, kv-workbench').editor"

@@ -7,7 +7,7 @@ from kvlab.course import workspace_zip
 from kvlab.course.exercise_interface import our_cases
 from tests.cases.repairs import RIGHT, repaired
 from tests.lab.game.playing import solution
-from tests.site.exercise_page import PATIENCE_MS, button, says, write
+from tests.site.exercise_page import PATIENCE_MS, button, says, traced, write
 from tests.site.game_page import PHONE, choose, offer
 
 
@@ -75,6 +75,7 @@ def test_reader_goes_from_the_lesson_to_a_repair_and_downloads_it(page, tmp_path
     expect(page.locator(".kv-brief")).to_contain_text("await waits for an answer")
     button(page, "Check").click()
     says(page, "Check 2 of")
+    traced(page)
     expect(page.locator(".kv-after")).to_be_hidden()
     expect(button(page, "n2 now has: cache: milk")).to_be_visible()
     write(page, repair)

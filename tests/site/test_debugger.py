@@ -6,7 +6,7 @@ import pytest
 from playwright.sync_api import expect
 
 from kvlab.course.mydb.task import task
-from tests.site.exercise_page import PATIENCE_MS, button, headline, marked_lines, says, write, written
+from tests.site.exercise_page import PATIENCE_MS, button, headline, marked_lines, says, traced, write, written
 from tests.site.pages import CHECK
 from tests.site.text_size import too_small
 from tests.site.visit import visit
@@ -37,6 +37,7 @@ def fail(page, width=1280, text=WRONG):
     write(page, text)
     button(page, "Check").click()
     says(page, re.compile(r"Milestone \d+ of"))
+    traced(page)
     if (why := button(page, "Why does my file do that?")).count():  # the text has reached a new milestone
         why.click()
     expect(headline(page)).to_be_visible()

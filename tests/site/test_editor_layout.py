@@ -7,7 +7,7 @@ from playwright.sync_api import Locator, Page, expect
 
 from kvlab.course.exercise_interface import mydb
 from tests.projects.alone import ALONE
-from tests.site.exercise_page import PATIENCE_MS, button, write, written
+from tests.site.exercise_page import PATIENCE_MS, button, traced, write, written
 from tests.site.pages import CHECK
 from tests.site.text_size import too_small
 
@@ -37,6 +37,7 @@ def expect_to_fit_a_phone(page: Page) -> None:
 def fail(page: Page, action: str) -> None:
     button(page, action).click()
     expect(page.locator(".kv-verdict-bar")).to_have_attribute("data-outcome", "failed", timeout=PATIENCE_MS)
+    traced(page)
 
 
 def edge(part: Locator, side: str) -> float:

@@ -15,6 +15,7 @@ from tests.site.exercise_page import (
     headline,
     open_page,
     says,
+    traced,
     write,
     written,
 )
@@ -75,6 +76,7 @@ def test_reader_watches_the_bad_day_and_gets_tips_for_the_milestone_that_fails(p
     expect(page.locator(".kv-room")).to_contain_text("They save d.")
     expect(page.locator(".kv-check-no, .kv-debugger")).to_have_count(0)
     button(page, "Why does my file do that?").click()
+    traced(page)
     expect(page.get_by_role("group", name="Your code printed")).to_contain_text(": <b>up")
     expect(page.locator(".kv-hints")).to_be_empty()
 

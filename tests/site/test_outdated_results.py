@@ -11,8 +11,10 @@ pytestmark = pytest.mark.usefixtures("without_python")
 ANSWER_LATER = """(exercise) => {
     const checks = [{ rule: "a rule", outcome: "passed" }];
     const verdict = { passed: true, said: "all pass", line: 0, lines: [], hints: [], checks };
-    exercise.checker.stop = () => console.error("the check was stopped");
-    exercise.checker.ask = () => new Promise((resolve) => (window.pass = () => resolve(verdict)));
+    exercise.stopChecks = () => console.error("the check was stopped");
+    const later = new Promise((resolve) => (window.pass = () => resolve(verdict)));
+    exercise.checker.ask = () => later;
+    exercise.checker.attempt = async (asked) => (asked === "reusable" ? {} : later);
 }"""
 
 

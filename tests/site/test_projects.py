@@ -9,7 +9,7 @@ from playwright.sync_api import Page, expect
 from kvlab.course import workspace_zip
 from kvlab.course.exercise_interface import exercise
 from tests.projects.alone import ALONE
-from tests.site.exercise_page import button, marked_lines, says, write
+from tests.site.exercise_page import button, marked_lines, says, traced, write
 
 
 def test_reader_goes_from_the_letter_to_a_failure_and_downloads_the_design(
@@ -22,6 +22,7 @@ def test_reader_goes_from_the_letter_to_a_failure_and_downloads_the_design(
     write(page, ALONE)
     button(page, "Check").click()
     says(page, "Check 2 of")
+    traced(page)
     assert any("self.store.get(key)" in ALONE.splitlines()[line - 1] for line in marked_lines(page))
     button(page, "Tip").click()
     with page.expect_download() as download:

@@ -16,6 +16,10 @@ ASK = """async ([figure, method, details]) => {
 
 SAVE_DATA = "Object.defineProperty(navigator, 'connection', { value: { saveData: true } })"
 
+DEVICE = """Object.defineProperties(navigator, {
+    hardwareConcurrency: { value: CORES }, deviceMemory: { value: 8 },
+})"""
+
 NO_SEARCH = """window.Worker = class extends Worker {
     constructor(script, options) {
         super(String(script).includes("workers/search") ? "data:text/javascript," : script, options);
@@ -25,12 +29,12 @@ NO_SEARCH = """window.Worker = class extends Worker {
 
 @contextmanager
 def visit(
-    browser: Browser, address: str, *, offline_copy: bool = False, search: bool = False
+    browser: Browser, address: str, *, offline_copy: bool = False, search: bool = False, cores: int = 1
 ) -> Iterator[BrowserContext]:
     """Open a context. Fails in the end if a page had an error, or if anything asked another host.
 
     Only with `offline_copy` can the browser store the whole book. Only with `search` can a page build its
-    index. Both take longer than most tests.
+    index. Both take longer than most tests. So does the second Python of an exercise with two `cores`.
     """
     problems: list[str] = []
 
@@ -43,6 +47,7 @@ def visit(
             problems.append(f"asked another host: {request.url}")
 
     context = browser.new_context(base_url=address, service_workers="allow" if offline_copy else "block")
+    context.add_init_script(DEVICE.replace("CORES", str(cores)))
     if not search:
         context.add_init_script(NO_SEARCH)
     context.on("console", on_console)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import shutil
 from pathlib import Path
 from typing import Any
@@ -15,8 +14,6 @@ from kvlab.course import predict, workspace
 from kvlab.course.pieces import loader
 from kvlab.errors import UserError
 from kvlab.web.exercises import Exercises, about
-from tests.cases.repairs import WRONG, repaired
-from tests.projects.alone import ALONE
 
 
 @pytest.fixture
@@ -127,19 +124,3 @@ def test_zip_of_a_workspace_has_your_work_and_no_starters(exercises: Exercises, 
     (tmp_path / "thesis.py").write_text("")
     with pytest.raises(UserError, match="isn't a file of this course"):
         exercises.unpack(str(tmp_path / "thesis.py"))
-
-
-@pytest.mark.long
-def test_failed_check_of_a_project_is_drawn_and_not_told(exercises: Exercises) -> None:
-    found = exercises.check("too-big", ALONE)
-    run = json.loads(found["run"])
-    assert (run["has_failed"], run["frame"]["line"], found["lines"]) == (True, 9, [])
-
-
-@pytest.mark.long
-def test_page_hears_a_pulse_during_a_long_check_of_a_case(exercises: Exercises) -> None:
-    heard: list[object] = []
-    text = repaired("two-owners", WRONG["two-owners"]["counts the owners among the first two"])
-    result = exercises.check("two-owners", text, report=heard.append, pulse=lambda: heard.append("pulse"))
-    assert not result["passed"]
-    assert "pulse" in heard

@@ -23,7 +23,7 @@ export class CaseExercise extends DesignExercise {
     this.giveUpButton.hidden = true;
     this.showAfterword();
     const opener = button("kv-reset kv-to-run", "Try your attack on your repair", () => this.attack(opener));
-    this.$(".kv-room").replaceChildren(opener);
+    this.$(".kv-room").prepend(opener);
   }
 
   /** Open the game's board. It can't while the checks need Python. */

@@ -1,6 +1,8 @@
 // Python for the exercises, seen from the page. It runs in a worker of its own, because the reader's code may hang it.
+import { newToken, revoke } from "../engine/cancel-token.js";
 import { startWorker } from "../engine/start-worker.js";
 
+const GRACE_S = 3; // how long a cancelled request may go on, before its worker is replaced
 const QUIET_S = 60; // how long Python may work without news, before the page says so
 const STILL_WORKING =
   `Python is still working, with no news for ${QUIET_S} seconds. A slow device can need that long, ` +
@@ -8,8 +10,9 @@ const STILL_WORKING =
 
 /** Python in a worker. It can be ended at any time, and then starts again. */
 export class Checker {
-  requests = new Map();
+  requests = new Map(); // by their id. One is `running`, and the others wait for their turn
   count = 0;
+  hasTokens = true; // false in a browser whose workers can't read them
 
   /**
    * `hear` gets {state, loaded, total}, {check}: one result as soon as it's known, {told}: how far Python is, and
@@ -20,24 +23,37 @@ export class Checker {
     this.start();
   }
 
-  start() {
-    this.ready = false;
+  start({ isQuiet = false } = {}) {
+    Object.assign(this, { ready: false, running: null, isQuiet });
     this.engine.loading.state = "loading";
     const restart = () => this.stop("Python stopped when you left this page.");
     this.worker = startWorker("../exercises/exercise-worker.js", (data) => this.receive(data), (error) => this.fail(error), restart);
   }
 
-  receive({ id, result, error, ...news }) {
+  receive({ id, result, error, activity, ...news }) {
     if (id) {
-      const { resolve, reject } = this.requests.get(id);
+      const { resolve, reject } = this.running;
       this.requests.delete(id);
+      this.running = null;
       if (error === undefined) resolve(result);
       else reject(new Error(error));
+    } else if (activity) {
+      if (!this.running.isCancelled) this.running.hear?.(activity);
     } else {
       this.ready ||= news.state === "ready";
       if (this.ready) this.engine.loading.state = "ready";
-      this.hear(news);
+      if (!(this.isQuiet && news.state)) this.hear(news);
     }
+    this.sendNext();
+    if (!this.running?.isCancelled) this.watch();
+  }
+
+  /** What the reader waits for comes before the work in the background. */
+  sendNext() {
+    if (this.running || !this.ready) return;
+    const waiting = [...this.requests.values()];
+    this.running = waiting.find(({ interrupt }) => !interrupt) ?? waiting[0];
+    if (this.running) this.worker.postMessage(this.running.message);
     this.watch();
   }
 
@@ -51,17 +67,70 @@ export class Checker {
     let waited = 0;
     this.timer = setInterval(() => {
       if (++waited === QUIET_S) for (const { say } of this.requests.values()) say?.(STILL_WORKING);
+      if (waited >= GRACE_S && this.running?.isCancelled) this.replaceWorker();
     }, 1000);
   }
 
   /** Return the result of a method of `Exercises`. If it takes long, `say` gets a sentence about that. */
   ask(method, details, say) {
+    this.running?.interrupt?.();
+    return this.enqueue({ message: { method, ...details }, say });
+  }
+
+  /**
+   * Ask `DesignChecks` in the background. Return null if an `ask` has interrupted it.
+   * The `signal` cancels it, and `hear` gets how far it is.
+   */
+  async attempt(asked, details, { signal, hear, say } = {}) {
+    signal?.throwIfAborted();
+    const token = this.hasTokens ? newToken() : "";
+    let isInterrupted = false;
+    const interrupt = () => {
+      isInterrupted = true;
+      revoke(token);
+    };
+    const message = { method: "design", asked, request: JSON.stringify(details), token };
+    const request = { message, interrupt, hear, say };
+    const cancel = () => this.cancel(request, signal.reason);
+    signal?.addEventListener("abort", cancel);
+    try {
+      const answer = JSON.parse(await this.enqueue(request));
+      if (!answer && !isInterrupted) this.hasTokens = false;
+      return answer;
+    } finally {
+      signal?.removeEventListener("abort", cancel);
+      revoke(token);
+    }
+  }
+
+  /** Like `attempt`, but begin again after each interruption. */
+  async finish(...request) {
+    return (await this.attempt(...request)) ?? this.finish(...request);
+  }
+
+  enqueue(request) {
     if (!this.worker) this.start(); // it has failed before
     return new Promise((resolve, reject) => {
-      this.requests.set(++this.count, { resolve, reject, say });
-      this.worker.postMessage({ id: this.count, method, ...details });
-      this.watch();
+      request.message.id = ++this.count;
+      this.requests.set(this.count, Object.assign(request, { resolve, reject }));
+      this.sendNext();
     });
+  }
+
+  cancel(request, reason) {
+    request.isCancelled = true;
+    request.interrupt();
+    request.reject(reason);
+    if (request === this.running) this.watch();
+    else this.requests.delete(request.message.id);
+  }
+
+  /** One long call, such as 10 ** 10 ** 10, never looks at its token. The requests behind it get a new Python. */
+  replaceWorker() {
+    clearInterval(this.timer);
+    this.requests.delete(this.running.message.id);
+    this.worker.terminate();
+    this.start({ isQuiet: true });
   }
 
   /** This Python with the methods of an Engine. It runs already, and there a loop over a set goes as in the check. */
@@ -76,7 +145,7 @@ export class Checker {
   fail(error) {
     const why = `Python didn't start: ${error}. Your code is saved. Press a button to try again.`;
     this.end(why);
-    this.worker = null;
+    Object.assign(this, { worker: null, ready: false });
     this.hear({ failed: why });
   }
 

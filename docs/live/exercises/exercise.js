@@ -32,10 +32,8 @@ async function loadAbout(key) {
 export const goFurther = (...links) =>
   element("p", "kv-further", element("span", "", "Go further:"), ...links);
 
-/** `chapter` is its key, such as 3, "mydb-3" or "too-big". A subclass has `showTask()`. */
+/** `chapter` is its key, such as 3, "mydb-3" or "too-big". A subclass has `showTask()`, `check()` and `stopChecks(why)`. */
 export class Exercise extends Layout {
-  checks = []; // the results so far
-
   async connectedCallback() {
     this.stop = stopOf(`${this.chapter} build`); // a project is no step
     this.layOut();
@@ -75,11 +73,6 @@ export class Exercise extends Layout {
   /** The line above the headline, and the headline's first word. */
   get heading() {
     return [this.stop.where, this.stop.step];
-  }
-
-  /** Earlier versions of the file, for the checks. A report prefers the lines that are new since then. */
-  get history() {
-    return {};
   }
 
   showHeading() {
@@ -180,9 +173,8 @@ export class Exercise extends Layout {
   }
 
   /** Take news from the Checker. */
-  hear({ state, loaded, total, check, failed }) {
+  hear({ state, loaded, total, failed }) {
     if (failed) this.sayEverywhere(failed);
-    if (check) this.showCheck(check);
     const why = this.stopped ? `${this.stopped} ` : "";
     if (state === "loading")
       this.sayEverywhere(`${why}Loading Python: ${megabytes(loaded)} of ${megabytes(total)} MB`);
@@ -192,36 +184,41 @@ export class Exercise extends Layout {
     if (!this.stopped) this.say(this.checking ? "Checking …" : "Ready. Press Check to try your code.");
   }
 
+  /** Whether the main button says Stop. */
+  get offersStop() {
+    return this.checking;
+  }
+
+  labelCheckButton() {
+    this.checkButton.textContent = this.offersStop ? "Stop" : "Check";
+  }
+
   run() {
-    if (!this.checking) this.check();
+    if (!this.offersStop) this.check();
   }
 
   checkOrStop(click) {
     if (click.detail > 1) return; // a double click would stop what it has just begun
-    if (this.checking) this.checker.stop("You stopped it.");
+    if (this.offersStop) this.stopChecks("You stopped it.");
     else this.check();
   }
 
-  async check() {
+  /** Clear the page for a new check. Return the text, and the columns that its report may take. */
+  beginCheck() {
     const text = this.editor.getValue();
-    Object.assign(this, { checking: true, checks: [], stopped: "", checked: text });
-    this.checkButton.textContent = "Stop";
     this.clearResults();
+    Object.assign(this, { checking: true, stopped: "", checked: text });
+    this.labelCheckButton();
     this.say("Checking …");
     this.showCodeAndVerdict();
-    try {
-      const columns = columnsOf(this.$(".kv-explained"));
-      const asked = { chapter: this.chapter, text, columns, ...this.history };
-      const verdict = await this.checker.ask("check", asked, (news) => this.say(news));
-      this.checking = false; // a run's steps need Python
-      this.showVerdict(verdict, text);
-      if (text !== this.editor.getValue()) this.withdrawPass();
-    } catch (error) {
-      this.stopped = error.message;
-      this.say(error.message);
-    }
-    this.checking = false;
-    this.checkButton.textContent = "Check";
+    return { text, columns: columnsOf(this.$(".kv-explained")) };
+  }
+
+  /** `why` is for a check that ends without a verdict. */
+  endCheck(why = "") {
+    Object.assign(this, { checking: false, stopped: why });
+    this.labelCheckButton();
+    if (why) this.say(why);
   }
 
   /** A pass is about the text that was checked. A failure stays, because the reader is fixing it. */
@@ -244,19 +241,10 @@ export class Exercise extends Layout {
 
   /** Another text has replaced the one that was checked. */
   forgetResults() {
-    if (this.checking) this.checker.stop("The file was replaced, so its checks have stopped.");
+    if (this.checking) this.stopChecks("The file was replaced, so its checks have stopped.");
     else this.say("");
     this.clearResults();
     this.$(".kv-brief").open = true;
-  }
-
-  /** Show one result, while the other checks still run. */
-  showCheck(check) {
-    this.checks.push(check);
-    this.showSquares(this.checks);
-    if (this.$(".kv-explained").hidden) this.explain(check.lines);
-    const passed = this.checks.filter(({ outcome }) => outcome === "passed");
-    this.say(`Checking … ${passed.length} of ${this.checks.length} pass so far.`);
   }
 
   showVerdict(verdict) {

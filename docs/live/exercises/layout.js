@@ -138,10 +138,11 @@ export class Layout extends HTMLElement {
     this.$(".kv-verdict-bar").dataset.outcome = outcome;
   }
 
-  /** Draw a run of this text in the pane, and into the editor. */
-  showRun(view, text) {
-    const { engine, editor } = this;
+  /** Draw a run of this text in the pane, and into the editor. The `engine` has its record. */
+  showRun(view, text, engine = this.engine) {
+    const { editor } = this;
     this.debugger ??= new Debugger({ engine, editor, isEditorInView: () => SIDE_BY_SIDE.matches });
+    this.debugger.engine = engine;
     this.debugger.open(this.$(".kv-room"), view, text);
   }
 
@@ -164,9 +165,9 @@ export class Layout extends HTMLElement {
   }
 
   /** Bring a new run into view. On a phone, the editor gives way: the run has its own lines. */
-  revealRun() {
+  revealRun({ expectsLines = false } = {}) {
     this.foldTask();
-    const hasLines = Boolean(this.debugger.view?.frame);
+    const hasLines = expectsLines || Boolean(this.debugger.view?.frame);
     if (hasLines && !SIDE_BY_SIDE.matches && !this.editor.isFocused())
       this.$(".kv-result-side").scrollIntoView();
   }

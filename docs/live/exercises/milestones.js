@@ -11,12 +11,14 @@ export function drawMilestone({ label, html }) {
   return card;
 }
 
+export const drawSoFar = (text) => element("p", "kv-so-far", text.replaceAll("`", ""));
+
 /** Return a milestone that the reader hasn't begun, with what their file does there. */
 export function drawNext(milestone, { soFar, measurement }, lastPassed) {
   const card = drawMilestone(milestone);
   if (lastPassed) card.prepend(element("p", "kv-reached", `✓ ${lastPassed.replaceAll("`", "")}`));
   if (measurement) card.append(drawMeasurement(measurement));
-  else card.append(element("p", "kv-so-far", soFar.replaceAll("`", "")));
+  else card.append(drawSoFar(soFar));
   return card;
 }
 

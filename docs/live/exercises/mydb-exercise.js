@@ -11,7 +11,7 @@ import { handedOver } from "./debugger/handover.js";
 import { DesignExercise } from "./design-exercise.js";
 import { goFurther } from "./exercise.js";
 import { button } from "./button.js";
-import { ChangedLines, drawMilestone, drawNext } from "./milestones.js";
+import { ChangedLines, drawMilestone, drawNext, drawSoFar } from "./milestones.js";
 import { linksToParts } from "./piece-exercise.js";
 
 const firstCheckpoint = (text) => JSON.stringify({ passed: [], text });
@@ -101,6 +101,11 @@ export class MydbExercise extends DesignExercise {
     return kept(this.chapter).checkpoint ?? "";
   }
 
+  /** The index of the first milestone that the file hasn't reached yet. */
+  get currentSquare() {
+    return JSON.parse(this.checkpoint || "{}").passed?.length ?? 0;
+  }
+
   showStoredMilestone() {
     const { passed, text } = JSON.parse(this.checkpoint || "{}");
     this.showMilestone(passed && this.about.milestones.find(({ name }) => !passed.includes(name)));
@@ -128,13 +133,21 @@ export class MydbExercise extends DesignExercise {
     this.say(this.$(".kv-verdict").textContent, "next");
     const card = drawNext(this.about.milestones[reached], verdict.milestone, this.about.rules[reached - 1]);
     const showWhy = () => {
+      card.remove();
+      this.live?.close();
       super.showVerdict(verdict, text);
       this.debugger.takeFocus();
     };
     if (verdict.run) card.append(button("kv-reset", "Why does my file do that?", showWhy));
-    this.$(".kv-room").replaceChildren(card);
+    if (!this.live?.isOpen) this.live?.close(); // it may be starting
+    this.$(this.live?.isOpen ? ".kv-now-checking" : ".kv-room").replaceChildren(card);
     this.$(".kv-measured").replaceChildren();
     this.foldTask();
+  }
+
+  showTrace(verdict, traced) {
+    super.showTrace(verdict, traced);
+    this.$(".kv-so-far")?.replaceWith(drawSoFar(traced.milestone.soFar));
   }
 
   // -- what the file begins with -----------------------------------------------------------------
@@ -226,12 +239,11 @@ export class MydbExercise extends DesignExercise {
   async runBadDay() {
     const text = this.editor.getValue();
     const place = this.$(".kv-bad-day");
-    const run = Symbol("bad day");
-    this.badDayRun = run;
+    const { signal } = this.untilCleared;
     const { said, ...day } = await this.checker
-      .ask("bad_day", { chapter: this.chapter, text })
+      .finish("bad_day", { design: { chapter: this.chapter, text } }, { signal })
       .catch((error) => ({ said: error.message }));
-    if (this.badDayRun !== run) return;
+    if (signal.aborted) return;
     place.replaceChildren(
       sentence(said),
       day.run || day.survived ? this.dayButton("Watch the bad day", text, day) : "",
@@ -251,25 +263,27 @@ export class MydbExercise extends DesignExercise {
     if (this.checking) return false;
     const showing = Symbol("run");
     this.dayShown = showing;
-    const recording = run ? { run } : this.checker.ask("survival", { chapter: this.chapter, text, survived });
+    const request = { design: { chapter: this.chapter, text }, survived };
+    const { signal } = this.untilCleared;
+    const recording = run ? { run } : this.checker.finish("survival", request, { signal });
     const found = await Promise.resolve(recording).catch(
       ({ message }) => this.dayShown === showing && this.say(message),
     );
     if (!found || this.dayShown !== showing) return false;
-    if (this.live?.element.isConnected) this.say(`This is the ${this.words.day}.`);
+    if (this.live?.isOpen) this.say(`This is the ${this.words.day}.`);
     this.live?.close();
-    this.showRun(JSON.parse(found.run), text);
+    this.showRun(found.run, text);
     return true;
   }
 
   makeRoomForRun() {
-    this.dayShown = null;
+    Object.assign(this, { dayShown: null, hasRunMeanwhile: true });
     super.makeRoomForRun();
   }
 
   clearResults() {
     super.clearResults();
-    this.badDayRun = this.dayShown = null;
+    Object.assign(this, { dayShown: null, hasRunMeanwhile: false });
     this.changedLines.show([]);
     for (const part of [".kv-bad-day", ".kv-measured", ".kv-now-checking"]) this.$(part).replaceChildren();
   }
@@ -280,42 +294,36 @@ export class MydbExercise extends DesignExercise {
     this.showTipsOf(undefined);
   }
 
-  /** Only the verdict knows whether a milestone fails, or just isn't begun. */
-  showCheck(milestone) {
-    if (milestone.outcome !== "passed") return;
-    super.showCheck(milestone);
-    if (milestone.measurement) this.showMeasurements();
-    const [count, total] = [this.checks.length, this.about.rules.length];
-    this.showNowChecking(count);
-    const soFar = `${Math.min(count, total)} of ${total} milestones pass so far.`;
-    const isFuzzer = this.about.milestones[count]?.isFuzzer;
-    this.say(
-      isFuzzer ? `${soFar} Now the fuzzer attacks your file, which takes longer …` : `Checking … ${soFar}`,
-    );
+  showReached(progress) {
+    super.showReached(progress);
+    this.showMeasurements();
+    this.showNowChecking(progress.square);
+  }
+
+  endCheck(why) {
+    super.endCheck(why);
+    this.$(".kv-now-checking").replaceChildren();
   }
 
   /** A new milestone can take long, so its task and tips come first. The earlier ones would only flicker by. */
   showNowChecking(index) {
     const milestone = this.about.milestones[index];
-    const reached = JSON.parse(this.checkpoint || "{}").passed?.length ?? 0;
-    if (!milestone || index < reached) return;
+    if (!milestone || index < this.currentSquare) return;
     this.showMilestone(milestone);
     this.showTipsOf(milestone);
     this.$(".kv-now-checking").replaceChildren(drawMilestone(milestone));
-    this.foldTask();
   }
 
   /** Several milestones may measure the same thing. The last one has the hardest situation. */
   showMeasurements() {
-    const all = this.checks.map(({ measurement }) => measurement).filter(Boolean);
-    const latest = new Map(all.map((one) => [one.what, one]));
+    const latest = new Map(this.lastCheck.measurements.map((one) => [one.what, one]));
     this.$(".kv-measured").replaceChildren(
       ...[...latest.values()].reverse().map((one) => drawMeasurement(one)),
     );
   }
 
   showVerdict(verdict, text) {
-    this.$(".kv-now-checking").replaceChildren();
+    this.showMeasurements();
     const isFirstPass = verdict.passed && !isDone(this.chapter, "build");
     if (verdict.passed && !ownFile(this.number)) this.keepText(); // the copy has passed as it is
     if (verdict.milestone) this.followMilestone(verdict.milestone, text);
@@ -328,7 +336,7 @@ export class MydbExercise extends DesignExercise {
     else this.tips.button.disabled = true;
     if (!verdict.survived) return;
     this.$(".kv-room").prepend(this.dayButton("Watch it survive the bad day", text, verdict));
-    if (isFirstPass && !optional && text === this.editor.getValue()) this.showDay(text, verdict);
+    if (isFirstPass && !optional && !this.isOutdated && !this.hasRunMeanwhile) this.showDay(text, verdict);
   }
 
   passed() {

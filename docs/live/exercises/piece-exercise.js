@@ -31,6 +31,8 @@ function introductionOf(starter) {
 }
 
 export class PieceExercise extends Exercise {
+  checks = []; // the results so far
+
   layOut() {
     super.layOut();
     // A piece is no step for a reader with mydb. But a teacher's link may lead a new reader straight to one.
@@ -96,7 +98,34 @@ export class PieceExercise extends Exercise {
   hear(news) {
     super.hear(news);
     if (news.told) this.$("kv-measure").say(`${news.told} …`);
-    if (news.check?.outcome === "passed") this.$("kv-running").run(this.checked);
+    if (news.check) this.showCheck(news.check);
+  }
+
+  async check() {
+    const { text, columns } = this.beginCheck();
+    this.checks = [];
+    try {
+      const asked = { chapter: this.chapter, text, columns };
+      this.showVerdict(await this.checker.ask("check", asked, (news) => this.say(news)));
+      if (text !== this.editor.getValue()) this.withdrawPass();
+      this.endCheck();
+    } catch (error) {
+      this.endCheck(error.message);
+    }
+  }
+
+  stopChecks(why) {
+    this.checker.stop(why);
+  }
+
+  /** Show one result, while the other checks still run. */
+  showCheck(check) {
+    this.checks.push(check);
+    this.showSquares(this.checks);
+    if (this.$(".kv-explained").hidden) this.explain(check.lines);
+    const passed = this.checks.filter(({ outcome }) => outcome === "passed");
+    this.say(`Checking … ${passed.length} of ${this.about.rules.length} pass so far.`);
+    if (check.outcome === "passed") this.$("kv-running").run(this.checked);
   }
 
   forgetResults() {

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import contextlib
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass
 from functools import cached_property, partial
 from itertools import groupby
@@ -94,6 +94,17 @@ class Grading:
         if verdict.count and not self.only and not verdict.stopped_early:  # the fence would hide the starter
             verdict = replace(verdict, like_starter=_is_like_starter(self.of, verdict))
         return replace(verdict, seconds=round(time.perf_counter() - begun, 3))
+
+    def preview(self, results: Mapping[str, Check]) -> PieceVerdict:
+        """Return the verdict without its trace, and run nothing. `results` reach up to the first failure."""
+        counted: dict[Part, Check] = {}
+        for part in self.parts:
+            counted[part] = results[part.name]
+            if not counted[part].passed:
+                break
+        groups = [[counted[part] for part in group if part in counted] for group in self._groups]
+        verdict = self._verdict_of([combined(group) for group in groups if group])
+        return replace(verdict, hotspot=slowest(result.hotspot for result in counted.values()))
 
     @contextlib.contextmanager
     def _restricted(self) -> Iterator[None]:

@@ -7,8 +7,10 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
+from kvlab.course.status_text import has_final_headline
 from kvlab.course.verdict import Check, CheckOutcome, Failure
 from kvlab.errors import KvlabError
+from kvlab.explain.counterexample import Counterexample
 from kvlab.explain.pipeline import Recording
 from kvlab.game.own_code.recorded_run import FOR_THE_BROWSER, Result, can_be_played, run_of_check
 from kvlab.web.debugger.failure_summary import summary_of
@@ -41,6 +43,13 @@ def view_of_check(check: Check, file: Path, recordings: Sequence[Recording]) -> 
         return view
     notes = summary_of(replace(found, no_steps=None)).notes
     return open_session(Recording(run.findings.record, run.findings, found), replace(summary, notes=notes))
+
+
+def view_before_trace(found: Counterexample, tracing: str) -> RunView:
+    """Return only the words that the trace won't change, and the sentence about `tracing`."""
+    summary = summary_of(found)
+    view = RunView(headline=tracing, has_failed=True, context=summary.context[:1])
+    return replace(view, headline=summary.headline, notes=(tracing,)) if has_final_headline(found) else view
 
 
 def view_of_problem(problem: Failure) -> RunView:

@@ -11,7 +11,6 @@ from markdown_it import MarkdownIt
 
 from kvlab.course.milestone_text import OPTIONAL
 from kvlab.course.mydb.task import Milestone, Task
-from kvlab.course.projects.project import CheckKind
 
 _html: Callable[[str], str] = MarkdownIt("commonmark", {"html": False}).enable("table").render
 _DIFF_TAGS = {"+": "ins", "-": "del"}
@@ -34,7 +33,6 @@ def _milestone(task: Task, milestone: Milestone) -> dict[str, Any]:
         "check": milestone.check,
         "label": f"Milestone {number} of {len(task.required)}" if milestone.check else OPTIONAL,
         "html": _html(f"**{milestone.rule}**") + _example(milestone.example) + _html(milestone.api),
-        "isFuzzer": task.check_of(milestone).trial is CheckKind.RANDOM,
         "tips": [{"title": tip.title, "html": _tip(tip.text)} for tip in task.tips(milestone.name)],
     }
 

@@ -64,6 +64,9 @@ function sentence(tag, kind, text) {
   return Object.assign(element(tag, kind), { innerHTML });
 }
 
+const hasManyWords = ({ headline, context, notes }) =>
+  [headline, context[0], ...notes].join(" ").split(" ").length > WORDS_MAX;
+
 function drawListing(lines) {
   const listing = element("div", "kv-listing", lines.join("\n"));
   return lines.length ? Object.assign(listing, { tabIndex: 0, role: "group", ariaLabel: "Details" }) : "";
@@ -115,8 +118,17 @@ export class Debugger {
     requestAnimationFrame(() => this.announce(view.headline));
   }
 
-  showWords({ headline, context, notes }) {
-    const isLong = [headline, context[0], ...notes].join(" ").split(" ").length > WORDS_MAX;
+  /** Replace a failure's first words with its whole view. A headline that stays keeps its size and its place. */
+  complete(view, engine) {
+    this.engine = engine;
+    if (view.headline === this.view.headline) view.isLong = hasManyWords(this.view);
+    else this.announce(view.headline);
+    this.$(".kv-run-prints").replaceChildren(drawPrints(view.printed));
+    this.show(view, { staysInPlace: this.binding?.hasMoved });
+  }
+
+  showWords(view) {
+    const { headline, context, notes, isLong = hasManyWords(view) } = view;
     const others = context.map((text) => sentence("p", "kv-run-context", text));
     const above = [...others.splice(0, isLong ? 0 : 1), ...notes.map((note) => this.drawNote(note))];
     this.$(".kv-run-headline").replaceChildren(...sentence("p", "", headline).childNodes);
@@ -133,7 +145,7 @@ export class Debugger {
     return element("p", "kv-run-note", sentence("span", "", before), link, sentence("span", "", after));
   }
 
-  show(view) {
+  show(view, { staysInPlace = false } = {}) {
     this.view = view;
     this.showWords(view);
     for (const part of this.element.querySelectorAll(".kv-recorded")) part.hidden = !view.frame;
@@ -148,7 +160,7 @@ export class Debugger {
       this.showFrame(view.frame);
       if (this.diagram) this.diagram.reveal({ withTheEnd: true });
     }
-    this.binding?.open(view, this.text, this.annotations);
+    this.binding?.open(view, this.text, this.annotations, staysInPlace);
     if (this.binding?.isStale) this.followStaleness();
   }
 

@@ -25,14 +25,26 @@ export class EditorBinding {
     editor.session.on("changeFold", () => queueMicrotask(() => this.showWhetherFolded()));
   }
 
-  open(view, text, annotations) {
+  /** Whether the reader has scrolled, or moved the cursor, since this view was opened. */
+  get hasMoved() {
+    return this.place !== this.openedAt;
+  }
+
+  get place() {
+    return JSON.stringify([this.editor.session.getScrollTop(), this.editor.getCursorPosition()]);
+  }
+
+  /** The editor folds and scrolls to the marked lines, unless it `staysInPlace`. */
+  open(view, text, annotations, staysInPlace) {
     const { editor } = this;
     Object.assign(this, { view, text, annotations, isStale: editor.getValue() !== text });
     if (this.isStale) return this.withdraw();
+    if (staysInPlace) return this.restore();
     this.showJumps();
     editor.resize(); // the row of buttons has taken some of its room
     mark(editor, view.error_line, view.headline);
     if (view.frame) this.overlay.open(view, annotations);
+    this.openedAt = this.place;
   }
 
   close() {

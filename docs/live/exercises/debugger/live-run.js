@@ -55,6 +55,10 @@ export class LiveRun {
     return this.element.querySelector(selector);
   }
 
+  get isOpen() {
+    return this.element.isConnected;
+  }
+
   /** Start the servers on the editor's code, and repeat the reader's actions. */
   start() {
     this.close();
@@ -148,7 +152,7 @@ export class LiveRun {
 
   showWaiting() {
     if (this.engine.loading.state !== "ready") return; // the page says how far Python has loaded
-    if (!this.element.isConnected) this.place();
+    if (!this.isOpen) this.place();
     this.$(".kv-stop").hidden = false;
     this.$(".kv-run-trouble").textContent = "Your code is still running …";
   }
@@ -159,7 +163,7 @@ export class LiveRun {
 
   show({ run, servers, has_crashed, pictures }) {
     const { page } = this;
-    if (!this.element.isConnected) this.place();
+    if (!this.isOpen) this.place();
     const count = servers.length === 1 ? "one server" : `${servers.length} servers`;
     if (has_crashed) page.say("This run has ended with a crash.", "failed");
     else page.say(`Your code runs on ${count}. Try your own idea.`);

@@ -42,6 +42,7 @@ from kvlab.design.examples import AFTER_CHAPTER, EXAMPLES, example, growth_folde
 from kvlab.web import exercises
 from kvlab.web.publish.bundle import game_openings, stdlib_subset, strip_docstrings
 from kvlab.web.publish.bundle.pyodide_runner import run_in_pyodide
+from kvlab.web.publish.check_plan import parts_for_page
 from kvlab.web.publish.mydb_tasks import task_for_page
 from kvlab.web.publish.offline import PACKED
 
@@ -76,6 +77,7 @@ ONLY_TO_WORK = (
         "web/workbench.py",
     ),
     *("course/finale/", "web/finale.py", "web/cluster/fuzz_playback.py"),
+    *("web/design_checks.py", "web/interruption.py", "web/verdict_view.py"),
     *("web/debugger/", "game/own_code/check_playback.py"),
     *("course/mydb/checks/", "course/mydb/harness.py", "course/projects/run_checks.py"),
     *("course/mydb/checkpoints.py", "course/mydb/milestones.py"),
@@ -353,8 +355,10 @@ def pack(site: Path) -> int:
     (live / "engine.json").write_text(json.dumps(about), encoding="utf-8")
     for number, of in every_exercise().items():  # the editor shows them before Python is there
         shown = exercises.about(number)
-        if isinstance(of, ProjectExercise) and isinstance(of.project, Task):
-            shown |= task_for_page(of.project)
+        if isinstance(of, ProjectExercise):
+            shown["parts"] = parts_for_page(of.project)
+            if isinstance(of.project, Task):
+                shown |= task_for_page(of.project)
         (live / "exercises" / f"{number}.json").write_text(json.dumps(shown), encoding="utf-8")
     store = files_of("store").values()  # all that a level runs
     recorder = Path(game_openings.__file__).read_bytes()

@@ -1,0 +1,35 @@
+"""List the parts of a design's checks for its page, with what the page says while each one runs."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from kvlab.course import status_text
+from kvlab.course.mydb.task import Task
+from kvlab.course.projects.parts import parts_of
+from kvlab.course.projects.project import Project
+from kvlab.course.verdict import CheckOutcome, CheckStatus
+
+
+def parts_for_page(project: Project) -> list[dict[str, Any]]:
+    """`square` is the index of a part's milestone or check. `soFar` is true once all before it pass."""
+    parts = parts_of(project)
+    groups = [*dict.fromkeys(part.group for part in parts)]
+    total = len({part.group for part in parts if part.check})
+    own = len({part.group for part in parts if part.is_own})
+    shown = []
+    for part in parts:
+        square = groups.index(part.group)
+        status = CheckStatus(outcomes=(CheckOutcome.PASSED,) * square, total=total, own=own)
+        shown.append(
+            {
+                "name": part.name,
+                "rule": part.rule,
+                "runs": part.runs,
+                "isOwn": part.is_own,
+                "square": square,
+                "soFar": status_text.so_far(status, is_mydb=isinstance(project, Task)),
+                "label": status_text.now_checking(status),
+            }
+        )
+    return shown

@@ -1,0 +1,50 @@
+"""What a page shows of a verdict, for a piece and for a design."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import msgspec
+
+from kvlab.course.chapters import ExerciseHint
+from kvlab.course.exercise_interface import Exercise
+from kvlab.course.projects.project import MYDB_STEPS
+from kvlab.course.runner.choose_hint import hints_for
+from kvlab.course.verdict import Check, PieceVerdict
+from kvlab.course.verdict_text import Line, failure_lines, prints_of, summary, verdict_lines
+from kvlab.text.wrapping import UNBROKEN, rewrapped
+from kvlab.world.print_capture import Prints
+
+COLUMNS = 78
+"""The width of the messages. A page asks for fewer columns if it has less room."""
+
+
+def verdict_view(of: Exercise, verdict: PieceVerdict) -> dict[str, Any]:
+    found = verdict.problem or (verdict.first and verdict.first.failure)
+    return {
+        "passed": verdict.passed,
+        "said": summary(verdict) if verdict.checks else "no check could run",
+        "line": found.line if found else 0,
+        "printed": msgspec.to_builtins(prints_of(verdict) if verdict.passed else Prints()),
+        "checks": [square_of(check) for check in verdict.checks],
+        "hints": [] if of.key in MYDB_STEPS else hints_view(hints_for(of, verdict)),
+    }
+
+
+def hints_view(hints: list[ExerciseHint]) -> list[dict[str, str]]:
+    return [{"title": hint.title, "text": rewrapped(hint.text, UNBROKEN)} for hint in hints]
+
+
+def square_of(check: Check) -> dict[str, str]:
+    return {"rule": check.rule, "outcome": check.outcome.value}
+
+
+def lines_of_verdict(verdict: PieceVerdict, columns: int) -> list[Line]:
+    """Return the first failure, as lines with colors. The page lists the checks."""
+    if verdict.problem is not None or verdict.broken:
+        return verdict_lines(verdict, "", columns=columns)[2:]
+    return lines_of_check(verdict.first, columns) if verdict.first else []
+
+
+def lines_of_check(check: Check, columns: int) -> list[Line]:
+    return list(failure_lines(check, "", 1, columns)) if check.failure else []

@@ -1,0 +1,148 @@
+"""What a reader sees and can do while a design's checks run, with two workers."""
+
+import re
+
+import pytest
+from playwright.sync_api import expect
+
+from kvlab.course.mydb.solutions import solution_text
+from kvlab.course.mydb.task import task
+from tests.site.exercise_page import PATIENCE_MS, button, headline, marked_lines, says, traced, write
+from tests.site.visit import visit
+
+RIGHT = solution_text(3)
+TOTAL = len([milestone for milestone in task(3).milestones if milestone.check])
+FAILS = re.compile(rf"^Milestone \d of {TOTAL} fails")
+GET = "async def get(self, key):"
+CRASHES = RIGHT.replace(GET, f"{GET}\n        1 / 0")
+HANGS = f"{RIGHT}10**10**10\n"
+
+SPY = """window.asked = [];
+window.held = [];
+window.Worker = class extends Worker {
+    postMessage(message) {
+        asked.push({ method: message.asked, worker: this });
+        if (window.holds?.(message)) held.push(() => super.postMessage(message));
+        else super.postMessage(message);
+    }
+}"""
+"""Notes each request to a worker, and keeps back those that the test `holds`."""
+RELEASE = "() => { window.holds = null; for (const send of held.splice(0)) send() }"
+ARE_IDLE = """() => {
+    const { checker, secondChecker } = document.querySelector("kv-exercise");
+    return checker.engine.isIdle() && secondChecker.engine.isIdle();
+}"""
+
+
+@pytest.fixture(scope="module")
+def opened(browser, address):
+    """One page for all tests: Python takes seconds to start."""
+    with visit(browser, address, cores=2) as context:
+        context.add_init_script(SPY)
+        page = context.new_page()
+        page.goto("exercises/?chapter=mydb-3")
+        says(page, "Ready")
+        write(page, CRASHES)
+        # With a checkpoint, a new milestone would show its task and not its failure.
+        page.locator("kv-exercise").evaluate("(exercise) => exercise.keep({ checkpoint: undefined })")
+        yield page
+
+
+@pytest.fixture
+def page(opened):
+    opened.evaluate(RELEASE)
+    opened.wait_for_function(ARE_IDLE, timeout=PATIENCE_MS)
+    return opened
+
+
+def check(page, text, holds="false"):
+    write(page, text)
+    page.evaluate(f"() => {{ asked.length = 0; window.holds = ({{ asked, request }}) => {holds} }}")
+    button(page, "Check").click()
+
+
+def workers_with_parts(page):
+    return page.evaluate("new Set(asked.filter((a) => a.method === 'run_part').map((a) => a.worker)).size")
+
+
+def test_page_says_how_far_it_is_and_run_works_meanwhile(page):
+    last = page.evaluate("document.querySelector('kv-exercise').about.parts.findLast((a) => a.runs > 1).name")
+    check(page, RIGHT, holds=f"asked === 'run_part' && request.includes('{last}')")
+    says(page, re.compile(r"This chapter's own \d+ milestones pass"))
+    expect(page.locator(".kv-check-progress")).to_contain_text(re.compile(r"\(\d+ of \d+ done\)\d+ s"))
+    expect(page.locator(".kv-check-ok")).to_have_count(TOTAL - 1, timeout=PATIENCE_MS)
+    expect(page.locator(".kv-next")).to_be_hidden()
+    button(page, "Run").click()
+    page.evaluate(RELEASE)
+    expect(page.locator(".kv-check-ok")).to_have_count(TOTAL, timeout=PATIENCE_MS)
+    expect(button(page, "Kill n1")).to_be_visible(timeout=PATIENCE_MS)
+    assert workers_with_parts(page) == 2
+
+
+def test_verdict_stays_in_place_when_its_lines_come_and_a_comment_starts_no_search(page):
+    check(page, CRASHES, holds="asked === 'explain'")
+    says(page, FAILS)
+    expect(page.locator(".kv-room")).to_contain_text("Looking for the lines")
+    before = headline(page).inner_text(), headline(page).bounding_box()
+    page.evaluate(RELEASE)
+    traced(page)
+    assert (headline(page).inner_text(), headline(page).bounding_box()) == before
+    button(page, "Previous step").click()  # it asks the worker that has the record
+    page.wait_for_function(ARE_IDLE)
+    expect(page.locator(".kv-debugger .kv-run-trouble")).to_be_empty()
+
+    forgets = RIGHT.replace(GET, f"{GET}\n        return None")
+    lines = []
+    for text in forgets, f"# Ask Ben\n{forgets}":
+        check(page, text)
+        traced(page)
+        lines.append(marked_lines(page))
+    assert (workers_with_parts(page), lines[1]) == (0, [line + 1 for line in lines[0]])
+
+
+def test_newer_text_ends_the_older_check_and_keeps_its_workers(page):
+    workers = page.workers
+    check(page, "def (", holds="asked === 'run_part'")
+    page.wait_for_function("held.length", timeout=PATIENCE_MS)
+    write(page, CRASHES)
+    expect(page.get_by_text("before your last change")).to_be_visible()
+    button(page, "Check").evaluate(f"(check) => {{ check.click(); ({RELEASE})() }}")
+    says(page, FAILS)
+    page.wait_for_function(ARE_IDLE, timeout=PATIENCE_MS)
+    expect(headline(page)).to_contain_text("ZeroDivisionError")
+    assert page.workers == workers
+
+
+def test_failure_of_an_older_text_says_so(page):
+    check(page, CRASHES, holds="asked === 'verdict'")
+    write(page, RIGHT)
+    page.evaluate(RELEASE)
+    says(page, "Before your last change: milestone")
+
+
+def test_request_of_the_reader_interrupts_a_long_part(page):
+    interrupted = """async ({ checker }, text) => {
+        const request = { design: { chapter: "mydb-9", text }, part: "is_quiet_with_many_carts/0" };
+        const hear = () => checker.ask("solution", { chapter: "mydb-3" });
+        return [await checker.attempt("run_part", request, { hear }), checker.hasTokens];
+    }"""
+    assert page.locator("kv-exercise").evaluate(interrupted, solution_text(9)) == [None, True]
+
+
+def test_check_works_after_a_hang_and_without_its_second_worker(browser, address):
+    fails = "data:text/javascript,postMessage({ state: 'failed', error: 'no memory' })"
+    with visit(browser, address, cores=2) as context:
+        context.add_init_script(f"""let count = 0;
+        window.Worker = class extends Worker {{
+            constructor(script, options) {{
+                super(String(script).includes("exercise") && ++count === 2 ? "{fails}" : script, options);
+            }}
+        }}""")
+        context.add_init_script(SPY)
+        page = context.new_page()
+        page.goto("exercises/?chapter=mydb-3")
+        check(page, HANGS)
+        says(page, f"0 of {TOTAL} milestones pass so far")
+        button(page, "Stop").click()
+        check(page, CRASHES)
+        says(page, re.compile(r"^Milestone \d of"))
