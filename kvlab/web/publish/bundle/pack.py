@@ -87,6 +87,12 @@ ONLY_TO_WORK = (
     *("course/projects/harness.py", "course/projects/failure_report.py", "course/projects/hard_workloads.py"),
     *("course/projects/scripted_checks.py", "course/projects/budget_checks.py"),
     *("course/projects/fuzz_checks.py", "course/projects/parts.py", "course/projects/interrupted_writes.py"),
+    *("course/given.py", "course/paste.py", "course/pieces/host.py", "course/workspace_readme.py"),
+    *("course/mydb/hint_search.py", "course/mydb/sibling_model.py", "course/mydb/step_files.py"),
+    *("course/projects/broken_rule.py", "course/projects/metrics.py", "course/projects/traffic.py"),
+    *("course/projects/attacks/final_reads.py", "course/projects/attacks/message_faults.py"),
+    *("course/projects/attacks/run.py", "course/projects/attacks/search_space.py"),
+    *("course/projects/attacks/shrink.py", "course/projects/step_budget.py", "fuzz/search.py"),
     *("design/probes/", "facts/design/", "web/design_pictures/"),
     *("web/stdin_stub.py", "game/validate_case.py", "game/defense/author_report.py"),
 )
