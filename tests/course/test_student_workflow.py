@@ -23,8 +23,10 @@ from click.testing import CliRunner
 from kvlab.cli import main
 from kvlab.course import workspace
 from kvlab.course.curriculum import Track
+from kvlab.course.exercise_interface import mydb
 from kvlab.course.pieces import loader
 from kvlab.course.workspace import Workspace
+from tests.projects.alone import ALONE
 from tests.resp.port import wait_until
 
 CHAPTERS = loader.chapters()
@@ -140,9 +142,9 @@ def test_installed_package_has_the_whole_course(tmp_path: Path) -> None:
 class Watching:
     """`kvlab watch` in a terminal."""
 
-    def __init__(self, mine: Workspace) -> None:
+    def __init__(self, mine: Workspace, *words: str) -> None:
         self._terminal, its = pty.openpty()  # pty.fork isn't for a process with threads, as pytest may be
-        command = [sys.executable, "-m", "kvlab", "watch"]
+        command = [sys.executable, "-m", "kvlab", "watch", *words]
         self._process = subprocess.Popen(
             command, cwd=mine.folder, stdin=its, stdout=its, stderr=its, start_new_session=True
         )
@@ -189,6 +191,24 @@ def watching(mine: Workspace) -> Iterator[Watching]:
     watching = Watching(mine)
     yield watching
     watching.kill()
+
+
+@pytest.mark.processes
+def test_watch_takes_saves_and_keys_while_a_check_or_a_trace_never_ends(mine: Workspace, monkeypatch) -> None:
+    monkeypatch.setenv("TERM", "xterm")
+    watching, put, hangs = Watching(mine, "mydb-1"), "self.store[key] = value", "sum(iter(int, 1))"
+    try:
+        watching.until("q: quit")
+        mine.piece(mydb(1)).write_text(ALONE.replace(put, hangs))
+        watching.until("0 of 9 milestones pass so far")
+        mine.piece(mydb(1)).write_text(ALONE.replace(put, f"import sys; sys.gettrace() and {hangs}"))
+        assert "milestone 1 of 9 fails" in watching.until("Looking for the lines")
+        watching.press("h")
+        watching.until("Tip 1 of")
+        watching.press("q")
+        assert watching.end() == 0
+    finally:
+        watching.kill()
 
 
 @pytest.mark.processes

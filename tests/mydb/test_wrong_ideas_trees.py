@@ -8,6 +8,7 @@ from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.mydb.task import task
 from kvlab.course.projects.parts import parts_of
 from kvlab.course.projects.run_checks import PartRunner
+from kvlab.script.parse import parse
 from tests.helpers.seeds import sample
 from tests.mydb.stuck import first_failure, replaced
 
@@ -117,3 +118,16 @@ def test_worked_examples_agree_with_our_file():
 
     for one, other, are_equal in runpy.run_path(str(task(9).path.with_name("test_mydb_9.py")))["EXAMPLES"]:
         assert (root(one) == root(other)) == are_equal
+
+
+@pytest.mark.long
+def test_traffic_far_above_its_goal_is_counted_only_until_that_is_certain(tmp_path):
+    found = result("is_quiet_with_many_carts", solution_text(9, 10), tmp_path)
+    assert found.measurement.value > 3 * found.measurement.goal
+    assert 11_000 < parse(found.failure.scenario).commands[-1].ms < 15_000  # two whole counts take 20 s
+
+
+@pytest.mark.long
+def test_first_costly_repair_ends_the_measurement(tmp_path):
+    found = result("finds_an_old_copy_cheaply", solution_text(9, 12), tmp_path)
+    assert (found.passed, len(found.measurement.bars)) == (False, 1)

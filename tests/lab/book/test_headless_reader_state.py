@@ -469,10 +469,38 @@ def test_all_checks_of_a_project_run_once_and_say_how_far_they_are(designer: Rea
         designer.presses("a")
         assert "is being checked" in designer.context.notice
         await designer.sees("✓ ○", "1 of 9 checks pass so far", "Now checking (3 of 8 done): B is the rule.")
+        assert TO_DO.rule not in designer.text, "that was the last verdict"
+        designer.presses("r")
+        await designer.until(lambda: designer.controls.driver.config.nodes > 1)
         seen.set()
         await designer.sees("It works!")
 
     designer.gets(design(TO_DO), check_all)
+
+
+@pytest.mark.long
+def test_failure_shows_before_its_lines_and_w_waits_for_them(designer: Reader) -> None:
+    statuses, seen = [], threading.Event()
+    final = Grading(exercise("too-big"), designer.piece, whole=False, on_status=statuses.append).verdict()
+
+    def slowly(*_: object, report: Callable[[CheckStatus], None], **__: object) -> PieceVerdict:
+        report(statuses[-1])
+        seen.wait(LIMIT_S)
+        return final
+
+    async def save() -> None:
+        designer.grader.side_effect = slowly
+        designer.piece.write_text(f"{ALONE}\n")
+        await designer.sees(final.first.failure.counterexample.headline, "Looking for the lines")
+        read_so_far = designer.text.partition("Looking for")[0]
+        designer.presses("w")
+        assert "in a moment" in designer.context.notice
+        seen.set()
+        await designer.until(lambda: designer.context.notice.startswith("Recording"))
+        assert designer.text.startswith(read_so_far)
+        assert "self.store" in designer.text
+
+    designer.gets(design(TO_DO), save)
 
 
 @pytest.mark.parametrize("begun", [True, False])
