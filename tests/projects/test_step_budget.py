@@ -1,5 +1,7 @@
 """The meter counts each kind of loop, and names the function with the most steps."""
 
+from itertools import islice
+
 import pytest
 
 from kvlab.course.projects.parts import SLOW_STEPS, slowest
@@ -68,10 +70,14 @@ def test_first_step_after_the_last_wait_is_refused(load):
         work()
 
 
+@pytest.mark.long
 def test_meter_still_counts_after_an_endless_recursion(load):
-    module = load("def deep():\n    [x for x in range(2000)]\n    deep()\n", steps=10**9)
-    with pytest.raises(RecursionError):
-        module.deep()
+    module = load("def deep():\n    deep()\n", steps=10**9)
+    for ticks in range(BATCH_MAX):  # so once, a batch ends in the deepest call
+        METER.renew()
+        list(islice(METER.ticks, ticks))
+        with pytest.raises(RecursionError):
+            module.deep()
     assert load("total = sum(1 for _ in range(5000))").total == 5000
 
 

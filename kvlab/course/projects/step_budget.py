@@ -14,9 +14,10 @@ from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from functools import lru_cache
-from itertools import chain, compress, cycle
+from itertools import chain, compress, cycle, repeat
 from pathlib import Path
 from types import CodeType, ModuleType
+from typing import NoReturn
 
 from kvlab.config import ClusterConfig
 from kvlab.course.projects.project import STRETCHES, WAIT_STEPS
@@ -34,7 +35,7 @@ _WAIT, _CALLS = "__kvlab_wait__", "__kvlab_calls__"
 BATCH_MAX = 997
 """The most steps that are counted at once. It's a prime, so a loop doesn't end each batch in one place."""
 PULSE_WAITS = 500
-"""The awaits, messages and batches between two pulses."""
+"""The most awaits and messages between two pulses. Each batch of steps also ends with one."""
 HOT_STEPS = 100
 """The steps of one function for each await or message, above which it's a hotspot."""
 
@@ -42,17 +43,18 @@ HOT_STEPS = 100
 class Meter:
     """The steps that the running check has left.
 
-    A step takes one item from `ticks`, which runs no Python code. Only after each batch does the chain ask
-    the Meter itself for an item. So a limit may be noticed one batch late, but never early.
+    A step takes one item from `ticks`, which runs no Python code. Only after each batch does the chain call
+    `_end_batch`. So a limit may be noticed one batch late, but never early.
     """
 
     def __init__(self) -> None:
         self._batch: list[bool] = []
-        in_turns: list[Iterable[bool]] = [self._batch, self]
+        # An `__iter__` of ours could meet a RecursionError, which would end the chain for good.
+        in_turns: list[Iterable[bool]] = [self._batch, map(Meter._end_batch, repeat(self))]
         self.ticks = chain.from_iterable(cycle(in_turns))
         self.calls: defaultdict[str, int] = defaultdict(int)
         self._steps_by_code: Counter[str] = Counter()
-        self._waits = self._beats = 0
+        self._waits = 0
         self._pulse: Callable[[], object] = lambda: None
         self.begin("", 0)
 
@@ -94,10 +96,7 @@ class Meter:
             vars(self).update(before, _waits=self._waits)
             self._batch.clear()
 
-    def __iter__(self) -> Iterator[bool]:
-        return self
-
-    def __next__(self) -> bool:
+    def _end_batch(self) -> NoReturn:
         """Count the batch that has ended, and let the chain go on with a new one. Raises PieceFailed."""
         self.left -= len(self._batch)
         self._steps_by_code[sys._getframe(1).f_code.co_qualname] += len(self._batch)
@@ -110,7 +109,7 @@ class Meter:
             error = PieceFailed(self._file, line_in(self._file), said)
             self.error = self.error or error
             raise error
-        self._beat()
+        self._pulse()
         self._batch[:] = [True] * self._batch_size
         raise StopIteration
 
@@ -118,17 +117,13 @@ class Meter:
         """Count an `await` or a message."""
         self.left -= WAIT_STEPS
         self._waits += 1
-        self._beat()
+        if self._waits % PULSE_WAITS == 0:
+            self._pulse()
         if self.left < 0:
             self._batch.clear()  # so the next step raises
         if self.error is None:
             self._ends_at = max(0, self.left - self._stretch - self._batch_size)
         return True
-
-    def _beat(self) -> None:
-        self._beats += 1
-        if self._beats % PULSE_WAITS == 0:
-            self._pulse()
 
     def reset_profile(self) -> None:
         self.calls.clear()
