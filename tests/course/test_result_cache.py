@@ -111,6 +111,13 @@ def test_results_of_another_save_are_not_stored(piece):
     assert cache(piece).verdict(None) is None
 
 
+def test_interrupted_check_of_a_new_comment_keeps_the_failure(piece):
+    old = cache(piece).parts
+    piece.write_text(text := old.text + "# new\n")
+    cache(piece).store({name: one for name, one in still_valid(old, text).items() if one.passed}, None)
+    assert cache(piece).parts == old
+
+
 def test_cache_stays_small_and_survives_damage(piece, monkeypatch):
     monkeypatch.setattr(result_cache, "FILES_MAX", 2)
     results, folder = cache(piece).parts.results, user_state.folder() / "results"

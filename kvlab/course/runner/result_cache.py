@@ -25,6 +25,7 @@ from kvlab.course.exercise_interface import ProjectExercise
 from kvlab.course.mydb.milestones import with_checkpoint
 from kvlab.course.mydb.task import Task
 from kvlab.course.progress import user_state
+from kvlab.course.runner.reuse_results import still_valid
 from kvlab.course.verdict import Check, Checkpoint, PartResults, PieceVerdict
 from kvlab.script.find_demos import chapters_folder
 from kvlab.text.textfile import read_text
@@ -79,9 +80,12 @@ class ResultCache:
     def store(self, results: Mapping[str, Check], verdict: PieceVerdict | None) -> None:
         if {result.digest for result in results.values()} != {digest(self._text)}:
             return  # nothing has run, or the grader has read a later save
+        is_final = verdict is not None and verdict.is_grade and verdict.problem is None
+        if not is_final and results.keys() <= still_valid(self.parts, self._text).keys():
+            return  # the entry of the text before has at least as much
         entry = self._entry if self.parts.text == self._text else _Entry(PartResults(self._text, {}))
         entry = replace(entry, parts=PartResults(self._text, {**entry.parts.results, **results}))
-        if verdict is not None and verdict.is_grade and verdict.problem is None:
+        if is_final:
             entry = replace(entry, verdict=verdict)
         folder, unfinished = self._path.parent, self._path.with_suffix(f".{os.getpid()}.part")
         with suppress(OSError):
