@@ -2,6 +2,8 @@
 
 import os
 import select
+import signal
+import threading
 from pathlib import Path
 
 import pytest
@@ -80,6 +82,23 @@ def test_killed_grader_leaves_no_worker(tmp_path):
     for worker in workers:
         assert select.select([worker], [], [], 60)[0], "a worker still runs"
         os.close(worker)
+
+
+@pytest.mark.parametrize("ending", [signal.SIGHUP, signal.SIGTERM])
+def test_closed_terminal_ends_the_grader(ending, tmp_path):
+    (piece := tmp_path / "alone.py").write_text(ALONE.replace(PUT, "sum(iter(int, 1))"))
+    process, to_send = GraderProcess(), [ending]
+
+    def hang_up(status):
+        if status.total and to_send:
+            signal.pthread_kill(threading.main_thread().ident, to_send.pop())
+
+    before = signal.signal(ending, signal.SIG_DFL)  # the tests may run under nohup
+    with pytest.raises(SystemExit, match=str(128 + ending)):
+        check_piece(exercise("too-big"), piece, process=process, report=hang_up)
+    assert signal.signal(ending, before) == signal.SIG_DFL
+    with pytest.raises(ProcessLookupError):
+        os.kill(process.pid, 0)
 
 
 def children_of(pid):

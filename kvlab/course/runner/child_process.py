@@ -109,7 +109,7 @@ class GraderProcess:
             deadline = threading.Timer(wait_s + 5, self.kill)
             try:
                 deadline.start()
-                with _reporting(report, answer):
+                with _exiting_on_hangup(), _reporting(report, answer):
                     self._process.communicate(msgspec.json.encode(whole), timeout=None)
             finally:
                 deadline.cancel()
@@ -139,6 +139,21 @@ class GraderProcess:
 def run(job: dict[str, object], limit_s: float) -> GraderOutput:
     """Do this job in a new process."""
     return GraderProcess().run(job, limit_s)
+
+
+@contextlib.contextmanager
+def _exiting_on_hangup() -> Iterator[None]:
+    """The grader has its own session, so it would outlive a closed terminal. SystemExit lets us end it."""
+    endings = [one for one in (signal.SIGHUP, signal.SIGTERM) if signal.getsignal(one) == signal.SIG_DFL]
+    if threading.current_thread() is not threading.main_thread():
+        endings = []
+    for ending in endings:
+        signal.signal(ending, lambda number, _: sys.exit(128 + number))
+    try:
+        yield
+    finally:
+        for ending in endings:
+            signal.signal(ending, signal.SIG_DFL)
 
 
 @contextlib.contextmanager
