@@ -28,7 +28,7 @@ from kvlab.course.released_files import checks_named
 from kvlab.course.runner.child_process import check_piece, usable_cores
 from kvlab.course.runner.result_cache import Caching
 from kvlab.course.verdict import PieceVerdict
-from kvlab.course.verdict_text import ROWS, Line, next_steps, verdict_lines
+from kvlab.course.verdict_text import ROWS, Line, next_steps, rows_of_prints, verdict_lines
 from kvlab.errors import KvlabError, UserError
 from kvlab.explain.text.report import TO_PLAY
 from kvlab.script.debugger import KEYS, Quit
@@ -267,7 +267,8 @@ def saved_failure(of: Exercise, verdict: PieceVerdict, folder: Path) -> str:
 def _before_the_trace(lines_of: Callable[..., list[Line]], verdict: PieceVerdict) -> list[Line]:
     """Make room for the whole report, so the terminal scrolls now, and not while you read."""
     lines = lines_of(verdict, tracing=True)
-    return lines if shows_task(verdict) else lines + [("", "")] * (ROWS + 1 - len(lines))
+    rows = 0 if shows_task(verdict) else rows_of_prints(verdict, width()) + ROWS + 1
+    return lines + [("", "")] * (rows - len(lines))
 
 
 def _caching(*, is_reported: bool, play: bool) -> Caching:

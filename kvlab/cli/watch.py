@@ -32,11 +32,14 @@ from kvlab.course.projects.project import MYDB_STEPS
 from kvlab.course.runner.result_cache import Caching
 from kvlab.course.runner.watcher import LOOK_S, PieceWatcher
 from kvlab.course.verdict import CheckOutcome, CheckStatus, PieceVerdict
-from kvlab.course.verdict_text import ROWS, Line, colored, next_steps, verdict_lines
+from kvlab.course.verdict_text import ROWS, Line, colored, next_steps, rows_of_prints, verdict_lines
 from kvlab.course.workspace import Workspace
 from kvlab.errors import listed
 from kvlab.lab.progress.reader_progress import Reader
 from kvlab.text.wrapping import WIDTH_MAX, short_path, width, with_command, wrapped
+
+END_ROWS = 4
+"""Below a report: the command that plays it and the keys, each after an empty row."""
 
 
 class Progress(msgspec.Struct, frozen=True):
@@ -108,10 +111,16 @@ class Progress(msgspec.Struct, frozen=True):
     ) -> list[Line]:
         """Return the lines to show. If they don't fit into `rows`, leave out the list of all checks."""
         lines = list(self._screen(file, whole, False, columns, ROWS))
-        if whole or rows is None or len(lines) < rows:
+        if whole or rows is None or (len(lines) < rows and not self.is_tracing):
             return lines
         room = rows - len([*self._end(columns)]) - 1  # the cursor has the last row
-        return list(self._screen(file, whole, True, columns, min(ROWS, room)))
+        lines = list(self._screen(file, whole, True, columns, min(ROWS, room)))
+        prints = rows_of_prints(self.verdict, columns)
+        if prints and self.verdict.first and not shows_task(self.verdict):
+            # The screen scrolls. With one height before and after the trace, the verdict stays in its row.
+            height = prints + min(rows - 1, ROWS + END_ROWS)
+            lines[-1:-1] = [("", "")] * (height - len(lines))
+        return lines
 
     def _screen(self, file: Path, whole: bool, folded: bool, columns: int, rows: int) -> Iterator[Line]:
         if self.way is not None and not self.way.is_done:
@@ -283,7 +292,7 @@ def _watch(watcher: PieceWatcher) -> Stop | None:
                 f"{watcher.chapter.key}` in another terminal. To quit, press q"
             )
         if watcher.saved():
-            if now is not None:
+            if watcher.checked_state is not None:
                 keyboard.forget_keys()  # they were meant for the old file
             now = _checked(watcher)
             continue
@@ -359,6 +368,7 @@ class _WhileChecking(contextlib.ExitStack):
             _show(self._early, watcher.piece)
         elif key == "h" and key in self._early.keys:
             self.shows_a_tip = True
+            click.echo()
             _show_text(keyboard.pressed(0), watcher.workspace, self._early)
 
 

@@ -55,7 +55,8 @@ def lines_before_the_trace(check: Check, columns: int) -> list[tuple[str, str]]:
     rows = []
     if found is not None and has_final_headline(found):
         rows = opening_rows(replace(found, notes=()), min(columns, COLUMNS))
-    waiting = wrapped(while_tracing(check), columns=columns).splitlines()
+    rule = "" if rows or check.milestone else f"Check: {check.rule} "
+    waiting = wrapped(rule + while_tracing(check), columns=columns).splitlines()
     return [*in_color([*rows, BLANK]), *((line, "dim") for line in waiting)]
 
 

@@ -196,6 +196,13 @@ def print_lines(printed: Prints, columns: int, again: str, *, whole: bool) -> li
     return in_color(rows)
 
 
+def rows_of_prints(verdict: PieceVerdict, columns: int) -> int:
+    """Return how many rows stand above the report of a design's first failure."""
+    return len(
+        _above(print_lines(prints_of(verdict), columns, f"kvlab check {verdict.chapter}", whole=False))
+    )
+
+
 def _above(prints: list[Line]) -> list[Line]:
     return [*prints, ("", "")] if prints else []
 

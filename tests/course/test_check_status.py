@@ -4,6 +4,7 @@ import pytest
 from msgspec.structs import replace
 
 from kvlab.cli.terminal.check_status import status_lines
+from kvlab.cli.watch import Progress
 from kvlab.course.exercise_interface import exercise, mydb
 from kvlab.course.projects.parts import parts_of
 from kvlab.course.runner import executor
@@ -93,6 +94,18 @@ def test_trace_moves_no_line_of_the_verdict(step, edits, tmp_path):
     assert (early.milestones, early.first.failure.counterexample.calls) == (final.milestones, ())
     *lines, _, waiting = screen(early, tracing=True)
     assert (lines, waiting) == (screen(final)[: len(lines)], TRACING)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("rows", [24, 40])
+def test_prints_do_not_make_the_verdict_jump_in_watch(rows, tmp_path):
+    prints = {"import kvlab": "import kvlab\nfor i in range(20): print(i)"}
+    piece, seen = edited(1, prints | WRONG[1, "evicts_the_least_recently_used"][0], tmp_path), []
+    final = Progress(mydb(1), Grading(mydb(1), piece, whole=False, on_status=seen.append).verdict(), None)
+    early = replace(final, verdict=seen[-1].verdict, is_tracing=True)
+    before, after = (now.screen(piece, columns=80, rows=rows)[1 - rows :] for now in (early, final))
+    (heading,) = (line for line in after if "of 9 fails" in line[0])
+    assert before.index(heading) == after.index(heading)
 
 
 @pytest.mark.long

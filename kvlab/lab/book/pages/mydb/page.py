@@ -146,7 +146,8 @@ class MydbPage(ProjectPage):
         milestone, report = self._task.milestone(check.milestone), [*super()._report(verdict, check)]
         if not milestone_text.shows_task(verdict):
             yield from report
-            yield from self._task_of(milestone, "Milestone") if milestone.example else ()
+            if milestone.example and not self._checking:  # the trace would push it down
+                yield from self._task_of(milestone, "Milestone")
             return
         yield from self._task_of(milestone, "Next")
         yield said(milestone_text.so_far(check))
