@@ -15,6 +15,14 @@ FILL = """() => {
 }"""
 """Fills the browser's storage."""
 
+CAN_INTERRUPT = """async (text) => {
+    const { checker } = document.querySelector("kv-exercise");
+    const request = { design: { chapter: "mydb-9", text }, part: "is_quiet_with_many_carts/0" };
+    const hear = () => checker.ask("solution", { chapter: "mydb-1" });
+    return (await checker.attempt("run_part", request, { hear })) === null && checker.hasTokens;
+}"""
+"""Begins a long part on this file of chapter 9, and returns whether another request has ended it."""
+
 
 def open_exercise(page: Page, chapter: int) -> None:
     page.goto(f"exercises/?chapter={chapter}")

@@ -8,8 +8,10 @@ from collections.abc import Iterator
 import pytest
 
 from kvlab.course.finale.result_image import Card, drawn
+from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.pieces import loader
 from tests.site.browsers import FIREFOX, Browser, firefox, webkit
+from tests.site.exercise_page import CAN_INTERRUPT
 from tests.web.forgetful import FORGETFUL
 from tests.web.playing import way_to_win
 
@@ -81,6 +83,7 @@ def test_a_failure_is_drawn_into_the_editor_and_its_slider_moves(browser: Browse
     browser.says(".kv-editor", "uses self.carts = {}")
     browser.click(".kv-is-request .kv-sequence-event")
     browser.says(".kv-editor", "value = 'milk'")
+    assert browser.run(f"return ({CAN_INTERRUPT})(args[0])", solution_text(9))
 
 
 def test_the_lab_can_be_seen_as_a_whole_and_takes_keys(browser: Browser, address: str) -> None:

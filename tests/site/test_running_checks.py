@@ -7,7 +7,16 @@ from playwright.sync_api import expect
 
 from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.mydb.task import task
-from tests.site.exercise_page import PATIENCE_MS, button, headline, marked_lines, says, traced, write
+from tests.site.exercise_page import (
+    CAN_INTERRUPT,
+    PATIENCE_MS,
+    button,
+    headline,
+    marked_lines,
+    says,
+    traced,
+    write,
+)
 from tests.site.visit import visit
 
 RIGHT = solution_text(3)
@@ -121,12 +130,7 @@ def test_failure_of_an_older_text_says_so(page):
 
 
 def test_request_of_the_reader_interrupts_a_long_part(page):
-    interrupted = """async ({ checker }, text) => {
-        const request = { design: { chapter: "mydb-9", text }, part: "is_quiet_with_many_carts/0" };
-        const hear = () => checker.ask("solution", { chapter: "mydb-3" });
-        return [await checker.attempt("run_part", request, { hear }), checker.hasTokens];
-    }"""
-    assert page.locator("kv-exercise").evaluate(interrupted, solution_text(9)) == [None, True]
+    assert page.evaluate(CAN_INTERRUPT, solution_text(9))
 
 
 def test_check_works_after_a_hang_and_without_its_second_worker(browser, address):
