@@ -10,6 +10,7 @@ from kvlab.course.projects.parts import parts_of
 from kvlab.course.runner import executor
 from kvlab.course.runner.answer_file import Answer, AnswerReader
 from kvlab.course.runner.project_checker import Grading
+from kvlab.course.runner.worker_pool import by_urgency
 from kvlab.course.status_text import SHRINKING, TRACING, about_hotspot
 from kvlab.course.verdict import Check, CheckOutcome, CheckStatus, Hotspot, PartResults
 from kvlab.course.verdict_text import ROWS, verdict_lines
@@ -68,6 +69,14 @@ def test_function_without_a_loop_is_only_called_too_often():
 def test_own_milestones_come_before_the_long_ones(step):
     own = [part.is_own for part in parts_of(mydb(step).project)]
     assert own == sorted(own, reverse=True)
+
+
+def test_second_core_takes_the_current_milestone_and_later_the_fuzzer():
+    parts, fuzzer = parts_of(mydb(5).project), "survives_the_fuzzer"
+    assert by_urgency(parts, parts[0], parts[7].group)[:3] == [parts[0], parts[7], parts[1]]
+    assert by_urgency(parts, parts[0], fuzzer) == parts
+    late = [part for part in parts if not part.is_own]
+    assert [part.group for part in by_urgency(late, late[0], "")[:2]] == [late[0].group, fuzzer]
 
 
 @pytest.mark.long

@@ -8,6 +8,7 @@ from msgspec import to_builtins
 
 from kvlab.cli import main
 from kvlab.course import workspace
+from kvlab.course.digests import digest
 from kvlab.course.exercise_interface import exercise, mydb
 from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.progress import user_state
@@ -116,6 +117,13 @@ def test_interrupted_check_of_a_new_comment_keeps_the_failure(piece):
     piece.write_text(text := old.text + "# new\n")
     cache(piece).store({name: one for name, one in still_valid(old, text).items() if one.passed}, None)
     assert cache(piece).parts == old
+
+
+def test_interrupted_check_of_new_code_inherits_nothing(piece):
+    piece.write_text(text := solution_text(1))
+    results = {"a/0": Check("a", "", CheckOutcome.PASSED, digest=digest(text))}
+    cache(piece).store(results, None)
+    assert (cache(piece).parts, cache(piece).verdict(None)) == (PartResults(text, results), None)
 
 
 def test_cache_stays_small_and_survives_damage(piece, monkeypatch):

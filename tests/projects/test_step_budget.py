@@ -52,7 +52,7 @@ def test_loop_that_breaks_pays_only_for_its_turns(load):
 
 def test_count_is_the_same_whatever_ran_before(load):
     counts = set()
-    for before in (0, 400, 800):
+    for before in range(0, 1000, 70):
         work = load(f"def work(n):\n    {LOOPS[0]}\n").work
         work(before)
         METER.renew()
@@ -91,6 +91,17 @@ def test_hotspot_is_the_function_around_the_loop_unless_messages_take_longer(loa
     for _ in range(1100):
         METER.wait()
     assert METER.hotspot() is None
+    load("def walk():\n    return [x for x in range(2000)]\nwalk()")
+    assert METER.hotspot() == Hotspot("walk", 1, 2 * BATCH_MAX)
+
+
+def test_loop_without_a_wait_has_pulses_and_a_block_apart_has_its_own_steps(load):
+    work, pulses = load(f"def work(n):\n    {LOOPS[0]}\n").work, []
+    with METER.pulsing(lambda: pulses.append(1)):
+        work(STRETCH - 1)
+    assert len(pulses) > 100
+    with METER.apart():
+        work(STRETCH - 1)
 
 
 def test_hotspots_of_parts_add_up():

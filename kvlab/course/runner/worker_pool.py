@@ -74,29 +74,22 @@ class WorkerPool(Executor):
 
     def _give_work(self, wanted: Sequence[Part]) -> None:
         idle = [worker for worker in self._workers if worker.part is None]
-        for worker, part in zip(idle, self._by_urgency(wanted), strict=False):
+        waiting = by_urgency(self._waiting(wanted), wanted[0], self._current)
+        for worker, part in zip(idle, waiting, strict=False):
             worker.part, self._given[part] = part, worker
             with suppress(OSError):  # it has ended, and `_receive` will notice that
                 worker.connection.send((part, False))
 
-    def _by_urgency(self, wanted: Sequence[Part]) -> list[Part]:
-        """Return the parts to begin. The reader's current milestone comes early, because it will likely fail.
-
-        After the chapter's own milestones, the long parts come early. So all workers end at about one time.
-        """
-        first, waiting = wanted[0], []
+    def _waiting(self, wanted: Sequence[Part]) -> list[Part]:
+        """Return the parts that haven't begun, and may still count."""
+        waiting = []
         for part in wanted:
             result = self.results.get(part.name)
             if result is None and part not in self._given:
                 waiting.append(part)
             elif result is not None and not result.passed and not self._whole:
                 break
-        if first.is_own:
-            return sorted(waiting, key=lambda part: (part != first, not self._is_current(part)))
-        return sorted(waiting, key=lambda part: (part != first, -part.runs))
-
-    def _is_current(self, part: Part) -> bool:
-        return part.is_own and part.group == self._current
+        return waiting
 
     def _receive(self) -> None:
         busy = [(worker, worker.part) for worker in self._workers if worker.part is not None]
@@ -128,6 +121,16 @@ class WorkerPool(Executor):
             _serve(self._here, theirs)
         theirs.close()
         return _Worker(pid, ours)
+
+
+def by_urgency(waiting: Sequence[Part], first: Part, current: str) -> list[Part]:
+    """Sort the parts to begin. After the `first` one comes the current milestone, which will likely fail.
+
+    Once the chapter's own milestones are done, the long parts come next. So all workers end together.
+    """
+    if first.is_own:
+        return sorted(waiting, key=lambda part: (part != first, not (part.is_own and part.group == current)))
+    return sorted(waiting, key=lambda part: (part != first, -part.runs))
 
 
 def _serve(here: Executor, connection: Connection) -> NoReturn:
