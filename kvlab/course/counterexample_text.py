@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from msgspec.structs import replace
 
 from kvlab.course.projects.measurement_text import bar_lines, ring_lines
-from kvlab.course.status_text import has_final_headline, while_tracing
+from kvlab.course.projects.status_text import has_final_headline, while_tracing
 from kvlab.course.verdict import Check, Measurement
 from kvlab.explain.counterexample import Counterexample
 from kvlab.explain.text.report import BLANK, COLUMNS, Role, Row, opening_rows, report_rows, timeline_rows

@@ -18,7 +18,7 @@ from kvlab.course.counterexample_text import counterexample_lines, in_color, lin
 from kvlab.course.exercise_interface import Exercise, ProjectExercise, label
 from kvlab.course.mydb.task import Task
 from kvlab.course.projects.measurement_text import in_words, measurement_lines
-from kvlab.course.status_text import about_hotspot
+from kvlab.course.projects.status_text import about_hotspot
 from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, Failure, Key, PieceVerdict
 from kvlab.explain.text import report
 from kvlab.fuzz.report import narrowed

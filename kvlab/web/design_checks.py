@@ -20,10 +20,10 @@ from typing import Any
 import msgspec
 from msgspec.structs import replace
 
-from kvlab.course import status_text
 from kvlab.course.exercise_interface import ProjectExercise, exercise, unchecked
 from kvlab.course.mydb.task import Task, task_named
 from kvlab.course.pieces import loader
+from kvlab.course.projects import status_text
 from kvlab.course.projects.parts import slowest
 from kvlab.course.runner.executor import Activity
 from kvlab.course.runner.project_checker import Grading

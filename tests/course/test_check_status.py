@@ -7,14 +7,14 @@ from kvlab.cli.terminal.check_status import status_lines
 from kvlab.cli.watch import Progress
 from kvlab.course.exercise_interface import exercise, mydb
 from kvlab.course.projects.parts import parts_of
+from kvlab.course.projects.status_text import SHRINKING, TRACING, about_hotspot
 from kvlab.course.runner import executor
 from kvlab.course.runner.answer_file import Answer, AnswerReader
 from kvlab.course.runner.project_checker import Grading
 from kvlab.course.runner.worker_pool import by_urgency
-from kvlab.course.status_text import SHRINKING, TRACING, about_hotspot
 from kvlab.course.verdict import Check, CheckOutcome, CheckStatus, Hotspot, PartResults
 from kvlab.course.verdict_text import ROWS, verdict_lines
-from tests.course.test_worker_pool import EACH_CHECK
+from tests.course.verdicts import EACH_CHECK
 from tests.helpers.seeds import sample
 from tests.mydb.edits import WRONG, edited
 

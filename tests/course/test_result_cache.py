@@ -19,7 +19,7 @@ from kvlab.course.runner.result_cache import Caching, ResultCache
 from kvlab.course.runner.reuse_results import still_valid
 from kvlab.course.verdict import Check, CheckOutcome, Checkpoint, PartResults
 from kvlab.explain.violation import Crash
-from tests.course.test_worker_pool import EACH_CHECK, timeless
+from tests.course.verdicts import EACH_CHECK, timeless
 from tests.helpers.seeds import sample
 from tests.mydb.edits import WRONG, edited
 

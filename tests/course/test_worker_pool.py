@@ -7,24 +7,17 @@ import threading
 from pathlib import Path
 
 import pytest
-from msgspec.structs import replace
 
 from kvlab.course.exercise_interface import exercise, mydb
 from kvlab.course.runner.child_process import GraderProcess, check_piece
+from tests.course.verdicts import EACH_CHECK, timeless
 from tests.helpers.seeds import sample
-from tests.mydb.edits import WRONG, edited
+from tests.mydb.edits import edited
 from tests.projects.alone import ALONE
 
 pytestmark = pytest.mark.processes
 
-EACH_CHECK = [pytest.param(step, files[0], id=f"{step}-{check}") for (step, check), files in WRONG.items()]
 PUT = "self.store[key] = value"
-
-
-def timeless(verdict):
-    checks = tuple(replace(check, seconds=0) for check in verdict.checks)
-    optional = verdict.optional and replace(verdict.optional, seconds=0)
-    return replace(verdict, seconds=0, checks=checks, optional=optional)
 
 
 def the_same_with_any_cores(of, piece, **options):

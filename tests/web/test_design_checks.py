@@ -4,9 +4,9 @@ import itertools
 
 import pytest
 
-from kvlab.course import status_text
 from kvlab.course.exercise_interface import exercise
 from kvlab.course.mydb.solutions import solution_text
+from kvlab.course.projects import status_text
 from kvlab.web.publish.check_plan import parts_for_page
 from tests.projects.alone import ALONE
 from tests.web.design_worker import DesignWorker

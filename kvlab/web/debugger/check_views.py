@@ -7,7 +7,7 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from kvlab.course.status_text import has_final_headline
+from kvlab.course.projects.status_text import has_final_headline
 from kvlab.course.verdict import Check, CheckOutcome, Failure
 from kvlab.errors import KvlabError
 from kvlab.explain.counterexample import Counterexample
