@@ -108,7 +108,7 @@ class DesignChecks:
         grading = self._continued(design)
 
         def tell(activity: Activity) -> None:
-            hotspot = slowest([*request.hotspots, activity.hotspot])
+            hotspot = slowest([*request.hotspots, activity.hotspot], activity.seconds)
             self._tell(_as_json({"runs": activity.runs, "slow": _hotspot_view(hotspot)}))
 
         try:

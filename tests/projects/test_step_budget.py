@@ -108,3 +108,4 @@ def test_hotspots_of_parts_add_up():
     half, other = Hotspot("walk", 7, SLOW_STEPS // 2), Hotspot("merge", 1, SLOW_STEPS - 1)
     assert slowest([half, other, None]) is None
     assert slowest([half, other, half]) == Hotspot("walk", 14, SLOW_STEPS)
+    assert slowest([half], seconds=60) == half

@@ -18,6 +18,8 @@ from kvlab.fuzz.search import runs_per_seed
 
 SLOW_STEPS = 10_000_000
 """The steps of a hotspot from which we mention it."""
+LONG_S, COSTLY_STEPS = 5, 100_000
+"""After so long, fewer steps are enough. Each may be costly, as with a print in an endless loop."""
 
 
 class Part(msgspec.Struct, frozen=True):
@@ -37,6 +39,10 @@ class Part(msgspec.Struct, frozen=True):
     def group(self) -> str:
         """Return the name of what the reader gets one mark for."""
         return self.milestone or self.check
+
+    @property
+    def is_optional(self) -> bool:
+        return not self.check
 
     @property
     def name(self) -> str:
@@ -70,14 +76,17 @@ def _parts_of_milestone(task: Task, milestone: Milestone) -> Iterator[Part]:
         yield Part(*names, is_own=bool(milestone.check))
 
 
-def slowest(hotspots: Iterable[Hotspot | None]) -> Hotspot | None:
-    """Add up the hotspots of several parts. Return the largest, if it's worth a word."""
+def slowest(hotspots: Iterable[Hotspot | None], seconds: float = 0) -> Hotspot | None:
+    """Add up the hotspots of several parts. Return the largest, if it's worth a word.
+
+    `seconds` is the time of a part that still runs. A verdict has none, so it's the same on each machine.
+    """
     calls: Counter[str] = Counter()
     steps: Counter[str] = Counter()
     for hotspot in filter(None, hotspots):
         calls[hotspot.function] += hotspot.calls
         steps[hotspot.function] += hotspot.steps
     for function, most in steps.most_common(1):
-        if most >= SLOW_STEPS:
+        if most >= (SLOW_STEPS if seconds < LONG_S else COSTLY_STEPS):
             return Hotspot(function, calls[function], most)
     return None

@@ -30,13 +30,11 @@ def now_checking(status: CheckStatus) -> str:
 
 def about_hotspot(hotspot: Hotspot) -> str:
     times = "once" if hotspot.calls == 1 else f"{hotspot.calls:,} times"
-    steps = f"about {(hotspot.steps - hotspot.calls) / 1_000_000:,.0f} million"
-    said = f"Why it's slow: your `{hotspot.function}` ran {times}, with {steps} turns of its loops."
-    if hotspot.steps < 2 * hotspot.calls:
-        said = f"Why it's slow: your `{hotspot.function}` ran {times}."
-    if hotspot.calls < MANY_CALLS:
-        return said
-    return f"{said} Can you call it less often, or remember its results?"
+    turns = hotspot.steps - hotspot.calls
+    about = f"{turns / 1_000_000:,.0f} million" if turns >= 2_000_000 else f"{round(turns, -4):,}"
+    loops = f", with about {about} turns of its loops" if turns >= hotspot.calls else ""
+    advice = " Can you call it less often, or remember its results?" if hotspot.calls >= MANY_CALLS else ""
+    return f"Why it's slow: your `{hotspot.function}` ran {times}{loops}.{advice}"
 
 
 def elapsed(seconds: float) -> str:

@@ -21,6 +21,7 @@ class Activity(msgspec.Struct, frozen=True):
 
     runs: int = 0
     hotspot: Hotspot | None = None
+    seconds: float = 0
 
 
 class Executor:
@@ -45,13 +46,13 @@ class Executor:
         return self.results[part.name]
 
     def run(self, part: Part, tell: Callable[[Activity], object]) -> Check:
-        told_at = time.monotonic()
+        began = told_at = time.monotonic()
 
         def pulse() -> None:
             nonlocal told_at
             if time.monotonic() - told_at >= NEWS_S:
                 told_at = time.monotonic()
-                tell(Activity(min(self.runner.random_runs, part.runs), METER.hotspot()))
+                tell(Activity(min(self.runner.random_runs, part.runs), METER.hotspot(), told_at - began))
 
         with METER.pulsing(pulse):
             result = self.runner.run(part)

@@ -143,8 +143,8 @@ class Grading:
         failed = {part.check for part, result in self._counted.items() if not result.passed}
         if failed and not self._goes_on:
             return []
-        skipped = failed | {""} if failed or not self.optional else failed  # the optional one has no check
-        return [part for part in self.parts if part not in self._counted and part.check not in skipped]
+        left = [part for part in self.parts if part not in self._counted and part.check not in failed]
+        return left if self.optional and not failed else [part for part in left if not part.is_optional]
 
     def _run_groups(self, executor: Executor) -> None:
         for group in self._groups:
@@ -162,9 +162,10 @@ class Grading:
         """Only the first failure is explained, because that takes seconds."""
         is_first = all(one.passed for one in self._counted.values())
         self._counted[part] = result
+        # A reused failure has its trace, but a new comment may have moved its lines.
         is_reused = part.name in self._reused
-        is_outdated = result.digest != executor.runner.digest
-        if not result.passed and part.check and (is_outdated or (is_first and not is_reused)):
+        needs_a_trace = result.digest != executor.runner.digest if is_reused else is_first
+        if needs_a_trace and not (result.passed or part.is_optional):
             if not self._goes_on:
                 self.on_status(replace(self._status(), verdict=self._verdict_of([*self._done, result])))
             result = executor.runner.retraced(result) if is_reused else executor.explained(part)
@@ -173,7 +174,7 @@ class Grading:
             self.on_result(part.name, result)
 
     def _status(self) -> CheckStatus:
-        required = [group[0] for group in self._groups if group[0].check]
+        required = [group[0] for group in self._groups if not group[0].is_optional]
         return CheckStatus(
             outcomes=tuple(result.outcome for result in self._done if result.name),
             total=len(required),
@@ -183,13 +184,14 @@ class Grading:
     def _tell_status(self, executor: Executor, group: Sequence[Part]) -> None:
         activities = [_activity_of(executor, part) for part in group]
         before = [result.hotspot for part, result in self._counted.items() if part not in group]
+        seconds = max(activity.seconds for activity in activities)
         status = replace(
             self._status(),
             milestone=group[0].milestone,
             rule=group[0].rule,
             runs_done=sum(activity.runs for activity in activities),
             runs=sum(part.runs for part in group),
-            hotspot=slowest([*before, *(activity.hotspot for activity in activities)]),
+            hotspot=slowest([*before, *(activity.hotspot for activity in activities)], seconds),
         )
         self.on_status(status)
 
