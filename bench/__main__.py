@@ -31,13 +31,14 @@ from bench import (
     mydb,
     plagiarism,
     projects,
-    reports,
     resp,
     shrinking,
     simulator,
     site,
+    site_waits,
     startup,
     verdict,
+    waits,
     write,
 )
 from bench.figure import Figure, Invariant, report
@@ -64,11 +65,12 @@ BENCHMARKS: dict[str, Callable[[], Iterator[Figure]]] = {
     "projects": projects.measure,
     "cases": cases.measure,
     "mydb": mydb.measure,
-    "reports": reports.measure,
+    "waits": waits.measure,
     "class": a_class.measure,
     "plagiarism": plagiarism.measure,
     "book": book.measure,
     "site": site.measure,
+    "site-waits": site_waits.measure,
 }
 
 

@@ -320,7 +320,6 @@ def measure() -> Iterator[Figure]:
         shown = list(responses(browser, address))
         practice = [seconds_to_practice(browser, address) for _ in range(ROUNDS)]
         new_reader = list(first_visit(browser, address))
-        failures = list(site_failures.compared_with_the_release(browser, address))
         browser.close()
     packed = sum(len(gzip.compress(body)) for body in home) / 1000
     yield Figure("home page without the engine, with gzip", [packed], "kB")
@@ -329,7 +328,6 @@ def measure() -> Iterator[Figure]:
     yield Figure("the database answers, on the next page", later, "s")
     yield from shown
     yield from new_reader
-    yield from failures
     exercises, checks, lab = zip(*practice, strict=True)
     yield Figure("the exercises are ready, on the next visit", exercises, "s")
     yield Figure("the checks of chapter 3 answer", checks, "s")

@@ -6,6 +6,8 @@ It has one round, by the clock, and needs quiet cores. Like bench/site.py, it sa
 from __future__ import annotations
 
 import shutil
+import subprocess
+import sys
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from importlib.util import find_spec
@@ -18,8 +20,9 @@ import psutil
 
 from bench.figure import Figure, Invariant, Ratio, divided
 from bench.ports import missing_tools
+from bench.simulator import RELEASE, ROOT, unpack_release
 from bench.site import SITE
-from bench.site_failures import PATIENCE_MS, site_of_the_release
+from bench.site_failures import PATIENCE_MS
 from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.mydb.task import task
 from kvlab.web.publish.serve import serving
@@ -32,6 +35,7 @@ WITH_MILESTONES = (6, 7, 8, 9)
 LAST = 9
 SLOW_FILE = Path(__file__).with_name("slow_first_step.txt")
 SLOW_GOAL = 0.05
+BUILD = ("mkdocs build --quiet", "hatchling build -t wheel -d site", "kvlab.web.publish.postprocess site")
 
 IS_IDLE = """() => {
     const { checker, secondChecker } = document.querySelector("kv-exercise") ?? {};
@@ -80,7 +84,7 @@ def measure() -> Iterator[Figure]:
         click.echo("  left out: it needs the site and Playwright (`make test-site` brings both)", err=True)
         return
     chromium = "chromium-headless-shell" if shutil.which("chromium-headless-shell") else "chromium"
-    if missing_tools(chromium) or (release := site_of_the_release()) is None:
+    if missing_tools(chromium) or (release := _site_of_the_release()) is None:
         return
     from playwright.sync_api import sync_playwright
 
@@ -91,6 +95,24 @@ def measure() -> Iterator[Figure]:
         yield from _chapters(sites)
         yield from _slow_file(sites)
         browser.close()
+
+
+def _site_of_the_release() -> Path | None:
+    """Build it once, which takes minutes."""
+    folder = ROOT / "build" / f"release-{RELEASE}"
+    if not (folder / "built").exists():
+        folder.mkdir(parents=True, exist_ok=True)
+        if problem := unpack_release(folder, parts=()):
+            click.echo(f"Not measured: the waits on the site, compared with {RELEASE}. {problem}", err=True)
+            return None
+        link = folder / "docs" / "chapters"  # a zip has no links
+        link.unlink()
+        link.symlink_to(Path("..", "chapters"))
+        for command in BUILD:
+            words = [sys.executable, "-m", *command.split()]
+            subprocess.run(words, cwd=folder, stdout=subprocess.DEVNULL, check=True)
+        (folder / "built").touch()
+    return folder / "site"
 
 
 def _chapters(sites: Sites) -> Iterator[Figure]:
