@@ -66,7 +66,8 @@ def listed(values: Iterable[bytes]) -> str:
 
 # `*+` never steps back. With `*`, the search would remember a place for each character.
 _PART = re.compile(
-    r"""'(?P<single>[^']*)'|"(?P<double>(?:\\.|[^"\\])*+)"|\\(?P<escaped>.)|(?P<bare>[^'"\\])""", re.DOTALL
+    r"""'(?P<single>[^']*)'|"(?P<double>(?:\\.|[^"\\])*+)"|\\(?P<escaped>.)|(?P<bare>[\w:-]+|[^'"\\])""",
+    re.DOTALL,
 )
 _ESCAPE = re.compile(r'\\(x[0-9a-fA-F]{2}|["\\ntx])')  # as in a shell, other characters keep their backslash
 _HALF = re.compile("[\ud800-\udfff]")  # half a character
