@@ -330,6 +330,10 @@ class CheckStatus(msgspec.Struct, frozen=True, kw_only=True):
     def passed(self) -> int:
         return self.outcomes.count(CheckOutcome.PASSED)
 
+    @property
+    def has_passed_its_own(self) -> bool:
+        return 0 < self.own <= self.passed == len(self.outcomes)
+
 
 class PartResults(msgspec.Struct, frozen=True):
     """What the parts of the checks have found for one text, by the name of each part."""

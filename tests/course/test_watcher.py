@@ -8,6 +8,9 @@ import psutil
 import pytest
 
 from kvlab.course import workspace
+from kvlab.course.exercise_interface import mydb
+from kvlab.course.mydb import starting_file
+from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.pieces import loader
 from kvlab.course.runner import child_process, watcher
 from kvlab.course.runner.watcher import PieceWatcher
@@ -65,3 +68,17 @@ def test_accident_leaves_the_progress_alone(mine):
         mine.note(4, "build")
         assert watching.check().accident
     assert (4, "build") in mine.done()
+
+
+def test_own_milestones_stay_reached_if_you_save_during_the_fuzzer(mine):
+    starting_file.begin(mine, of := mydb(4))
+
+    def break_it(status):
+        if status.milestone == "survives_the_fuzzer":
+            watching.piece.write_text(solution_text(4, 1))
+
+    with PieceWatcher(mine, of) as watching:
+        watching.piece.write_text(solution_text(4))
+        assert watching.check(report=break_it) is None
+        assert watching.check().has_regressed
+    assert (of.key, "build") not in mine.noted()

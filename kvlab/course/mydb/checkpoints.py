@@ -13,8 +13,9 @@ from pathlib import Path
 import msgspec
 
 from kvlab.course.exercise_interface import Exercise
+from kvlab.course.mydb.task import task_named
 from kvlab.course.projects.project import MYDB_STEPS
-from kvlab.course.verdict import Checkpoint, PieceVerdict
+from kvlab.course.verdict import Checkpoint, CheckStatus, PieceVerdict
 from kvlab.course.workspace import Workspace
 
 CACHE = ".kvlab-cache"
@@ -32,14 +33,28 @@ def load(mine: Workspace | None, of: Exercise) -> Checkpoint | None:
 
 def save(mine: Workspace, of: Exercise, verdict: PieceVerdict) -> None:
     """Keep the checkpoint that this verdict has brought."""
-    if verdict.checkpoint is None or verdict.checkpoint == load(mine, of):
-        return
+    if verdict.checkpoint is not None and verdict.checkpoint != load(mine, of):
+        _write(mine, of, verdict.checkpoint)
+
+
+def save_early(mine: Workspace, of: Exercise, status: CheckStatus, text: str) -> None:
+    """Keep what the screen has already said about this text. A new save may end its checks at any moment."""
+    if status.verdict is not None:
+        if status.verdict.is_grade:
+            save(mine, of, status.verdict)
+    elif status.has_passed_its_own and (before := load(mine, of)) is not None:
+        passed = tuple(one.name for one in task_named(str(of.key)).milestones[: status.own])
+        if not set(passed) <= set(before.passed):
+            _write(mine, of, Checkpoint(passed, text))
+
+
+def _write(mine: Workspace, of: Exercise, checkpoint: Checkpoint) -> None:
     path = _path(mine, of)
     part = path.with_suffix(f".{os.getpid()}.part")
     with suppress(OSError):
         path.parent.mkdir(exist_ok=True)
         path.with_name(".gitignore").write_text("*\n", encoding="utf-8")
-        part.write_bytes(msgspec.json.encode(verdict.checkpoint))
+        part.write_bytes(msgspec.json.encode(checkpoint))
         part.replace(path)  # in one step, so another window never reads half of it
 
 

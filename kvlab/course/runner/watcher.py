@@ -29,6 +29,7 @@ from kvlab.course.runner.child_process import (
 from kvlab.course.runner.result_cache import Caching
 from kvlab.course.verdict import CheckStatus, PieceVerdict
 from kvlab.course.workspace import Workspace
+from kvlab.text.textfile import read_text
 from kvlab.usercode.load_file import Saves, file_state
 
 LOOK_S = 0.015
@@ -74,18 +75,20 @@ class PieceWatcher:
             if self.is_closed or state is None:
                 return None
             self._busy, self._ready = self._ready or GraderProcess(), None
-        process = self._busy
+        process, last_status = self._busy, CheckStatus()
 
         def meanwhile(status: CheckStatus) -> None:
+            nonlocal last_status
             if file_state(self.piece) != state:
                 process.kill()
                 return
-            if status.verdict is not None and status.verdict.is_grade:  # you may save before the trace ends
-                checkpoints.save(self.workspace, self.chapter, status.verdict)
+            if status is not last_status:
+                last_status = status
+                checkpoints.save_early(self.workspace, self.chapter, status, text)
             report(status)
 
         try:
-            version = self.workspace.version(self.chapter)
+            version, text = self.workspace.version(self.chapter), read_text(self.piece)
             earlier = earlier_text(self.workspace, self.chapter)
             verdict = check_piece(
                 self.chapter,
