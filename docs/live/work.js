@@ -64,6 +64,8 @@ function write(name, text) {
  */
 export const kept = (chapter) => JSON.parse(read(entry(chapter))) ?? {};
 
+export const hasChangedSincePass = (chapter) => isDone(chapter, "build") && Boolean(kept(chapter).changedSincePass);
+
 /** What this page has changed in each chapter, and no other page has replaced yet. */
 const changedHere = new Map();
 

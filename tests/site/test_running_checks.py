@@ -150,3 +150,22 @@ def test_check_works_after_a_hang_and_without_its_second_worker(browser, address
         button(page, "Stop").click()
         check(page, CRASHES)
         says(page, re.compile(r"^Milestone \d of"))
+
+
+def test_pass_of_an_older_text_counts_for_nothing_even_after_a_reload(page):
+    page.evaluate("localStorage.removeItem('kvlab-progress')")
+    page.locator("kv-exercise").evaluate("(exercise) => exercise.keep({ checkpoint: undefined })")
+    check(page, RIGHT, holds="asked === 'verdict'")
+    page.wait_for_function("held.length", timeout=PATIENCE_MS)
+    assert page.locator("kv-exercise").evaluate("(exercise) => exercise.currentSquare") == TOTAL - 1
+    write(page, CRASHES)
+    page.evaluate(RELEASE)
+    says(page, "changed the code since it passed")
+    assert "mydb-3 build" not in (page.evaluate("localStorage['kvlab-progress']") or "")
+    check(page, RIGHT)
+    expect(page.locator(".kv-next")).to_be_visible(timeout=PATIENCE_MS)
+    assert "mydb-3 build" in page.evaluate("localStorage['kvlab-progress']")
+    write(page, CRASHES)
+    page.reload()
+    says(page, "Ready. You've changed the code since it passed")
+    expect(page.locator(".kv-next")).to_be_hidden()

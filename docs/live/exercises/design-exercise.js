@@ -150,10 +150,10 @@ export class DesignExercise extends Exercise {
   // -- the verdict, and then its trace -----------------------------------------------------------
 
   takeVerdict(verdict, text) {
+    if (this.isOutdated && verdict.passed) return this.sayChanged(); // the step isn't done with this text
     if (this.isOutdated) verdict.said = `before your last change: ${verdict.said}`;
     this.showHotspot(verdict.slow);
     this.showVerdict(verdict, text);
-    if (this.isOutdated) this.withdrawPass();
   }
 
   /** Servers that the reader has started meanwhile stay in view. */

@@ -4,7 +4,7 @@ import { followSteps } from "../header.js";
 import { goTo, stopOf, way } from "../path.js";
 import { megabytes } from "../text.js";
 import { afterStep, nextLink, skipLink, whenever } from "../ways.js";
-import { isDone, keep, kept, note, noteOf, watch } from "../work.js";
+import { hasChangedSincePass, isDone, keep, kept, note, noteOf, watch } from "../work.js";
 import { backupOffer } from "./backup.js";
 import { Checker } from "./checker.js";
 import { extendEditor, loadEditor, mark } from "./editor.js";
@@ -107,6 +107,7 @@ export class Exercise extends Layout {
     this.enableButtons();
     this.tips.show(hints, this.tipsSeen);
     if (isDone(this.chapter, "build")) this.passed();
+    if (hasChangedSincePass(this.chapter)) this.offerWayOn(false);
   }
 
   // -- the reader's code -------------------------------------------------------------------------
@@ -181,7 +182,9 @@ export class Exercise extends Layout {
     if (state === "starting") this.sayEverywhere(`${why}Starting Python …`);
     if (state !== "ready") return;
     this.sayEverywhere(this.stopped ? `${this.stopped} Your work is still here. You can try again.` : "");
-    if (!this.stopped) this.say(this.checking ? "Checking …" : "Ready. Press Check to try your code.");
+    const changed = hasChangedSincePass(this.chapter) ? `${CHANGED} ` : "";
+    if (!this.stopped)
+      this.say(this.checking ? "Checking …" : `Ready. ${changed}Press Check to try your code.`);
   }
 
   /** Whether the main button says Stop. */
@@ -223,7 +226,11 @@ export class Exercise extends Layout {
 
   /** A pass is about the text that was checked. A failure stays, because the reader is fixing it. */
   withdrawPass() {
-    if (this.$(".kv-next").hidden) return;
+    if (isDone(this.chapter, "build")) this.keep({ changedSincePass: true });
+    if (!this.$(".kv-next").hidden) this.sayChanged();
+  }
+
+  sayChanged() {
     this.say(`${CHANGED} Check it again.`);
     this.showSquares([]);
     this.offerWayOn(false);
@@ -257,6 +264,7 @@ export class Exercise extends Layout {
     this.say(`${said[0].toUpperCase()}${said.slice(1)}.`, passed ? "passed" : "failed");
     if (!passed) return;
     note(this.chapter, "build");
+    if (hasChangedSincePass(this.chapter)) this.keep({ changedSincePass: undefined });
     this.passed();
     this.foldTask();
   }

@@ -6,7 +6,7 @@ import { originOf, ownFile } from "../mydb.js";
 import { marked } from "../text.js";
 import { keepDefaultTrack } from "../track.js";
 import { link } from "../ways.js";
-import { isDone, kept, noteTips, tipsSeen, watch } from "../work.js";
+import { hasChangedSincePass, isDone, kept, noteTips, tipsSeen, watch } from "../work.js";
 import { handedOver } from "./debugger/handover.js";
 import { DesignExercise } from "./design-exercise.js";
 import { goFurther } from "./exercise.js";
@@ -212,6 +212,7 @@ export class MydbExercise extends DesignExercise {
     const copy = `You ${ownFile(this.number) ? "began" : "begin"} with a copy of ${origin.isOurs ? "kvlab's" : "your"} file of chapter ${this.number - 1}`;
     if (origin.isOurs) return own ? `${copy}.` : `${copy}, because yours isn't in this browser.`;
     if (own?.text !== origin.text) return `${copy}, which has changed since.`;
+    if (hasChangedSincePass(own.key)) return `${copy}, which you changed after it had passed.`;
     return isDone(own.key, "build") ? `${copy}.` : `${copy}, which hasn't passed yet.`;
   }
 
@@ -298,6 +299,14 @@ export class MydbExercise extends DesignExercise {
     super.showReached(progress);
     this.showMeasurements();
     this.showNowChecking(progress.square);
+    if (!progress.isOwn) this.keepReached(progress.square);
+  }
+
+  /** The page has said that these pass. If a new check ends this one and breaks one of them, that's news. */
+  keepReached(count) {
+    if (count <= this.currentSquare || !ownFile(this.number)) return;
+    const passed = this.about.milestones.slice(0, count).map(({ name }) => name);
+    this.keep({ checkpoint: JSON.stringify({ passed, text: this.checked }) });
   }
 
   endCheck(why) {
