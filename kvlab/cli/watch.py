@@ -351,7 +351,7 @@ class _WhileChecking(contextlib.ExitStack):
 
     def __init__(self, watcher: PieceWatcher) -> None:
         super().__init__()
-        footer = "If you save again, it starts over. To quit, press q."
+        footer = "New code starts it over, but a comment doesn't. To quit, press q."
         self._show_status = self.enter_context(check_status.showing_progress(watcher.chapter, footer=footer))
         self._watcher, self.shows_a_tip = watcher, False
         self._early: Progress | None = None

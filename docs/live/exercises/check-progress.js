@@ -2,7 +2,7 @@
 import { element } from "../game/elements.js";
 import { marked } from "../text.js";
 
-const OUTDATED = "These checks are for the code before your last change. Press Check to begin again.";
+const OUTDATED = "These checks are for the code before your last change. Press Check for your new code.";
 
 export class CheckProgress {
   label = element("b");

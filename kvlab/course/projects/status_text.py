@@ -16,8 +16,13 @@ def so_far(status: CheckStatus, *, is_mydb: bool) -> str:
     noun = "milestones" if is_mydb else "checks"
     if status.passed == status.total:
         return f"All {status.total} {noun} pass."
-    if is_mydb and 0 < status.own <= status.passed == len(status.outcomes):
-        return f"This chapter's own {status.own} milestones pass. The long ones are left."
+    if is_mydb and status.has_passed_its_own:
+        left = (
+            "The fuzzer is"
+            if status.total - status.passed == 1
+            else "The earlier chapters and the fuzzer are"
+        )
+        return f"This chapter's own {status.own} milestones pass. {left} left."
     return f"{status.passed} of {status.total} {noun} pass so far."
 
 

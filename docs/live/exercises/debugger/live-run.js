@@ -154,7 +154,8 @@ export class LiveRun {
     if (this.engine.loading.state !== "ready") return; // the page says how far Python has loaded
     if (!this.isOpen) this.place();
     this.$(".kv-stop").hidden = false;
-    this.$(".kv-run-trouble").textContent = "Your code is still running …";
+    const why = this.isOpen ? "" : " Run records each line, so a start with a large ring can take a while.";
+    this.$(".kv-run-trouble").textContent = `Your code is still running …${why}`;
   }
 
   place() {

@@ -98,7 +98,7 @@ class ProjectPage(ExercisePage):
         yield self._status_rows()
         yield from self._running_check()
         yield from self._why_slow(self._status.hotspot)
-        yield said("If you save again, it starts over. Meanwhile, r runs your servers.", "dim")
+        yield said("New code starts it over, but a comment doesn't. r runs your servers.", "dim")
 
     def _status_rows(self) -> Block:
         status, project = self._status, self._project
