@@ -88,7 +88,7 @@ def test_four_buckets_miss_only_the_optional_milestone(tmp_path):
 )
 def test_only_several_levels_meet_the_optional_milestone(children, levels, tmp_path):
     check = result(OPTIONAL, tree(children, levels), tmp_path)
-    assert (check.passed, len(check.measurement.bars)) == (levels > 1, 3)
+    assert (check.passed, len(check.measurement.bars)) == ((True, 3) if levels > 1 else (False, 1))
 
 
 @pytest.mark.sweep
