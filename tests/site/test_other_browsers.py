@@ -26,8 +26,8 @@ HIDDEN = "return document.querySelector('.kv-terminal').getBoundingClientRect().
 
 INK_OF_NUMBER = """document.querySelector("article").dataset.finale = "card";
 const { drawCard } = await import("../live/exercises/card.js");
-const card = await drawCard({ svg: args[0], days: 88, passed_groups: {} });
-document.querySelector("[data-finale=card]").replaceChildren(...card);
+const parts = await drawCard({ svg: args[0], days: 88, passed_groups: {} });
+document.querySelector("[data-finale=card]").replaceChildren(...parts);
 const card = document.querySelector("[data-finale=card] img");
 await card.decode();
 const pen = Object.assign(document.createElement("canvas"), { width: 400, height: 200 }).getContext("2d");
