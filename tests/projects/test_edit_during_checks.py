@@ -14,6 +14,6 @@ def test_a_save_during_the_checks_does_not_change_what_they_judge(tmp_path):
         exercise("always-open"),
         piece,
         only=project.check_names[:2],
-        report=lambda _: piece.write_text("async def half_typed("),
+        on_status=lambda _: piece.write_text("async def half_typed("),
     ).verdict()
     assert (verdict.problem, [check.passed for check in verdict.checks]) == (None, [True, True])

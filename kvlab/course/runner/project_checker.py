@@ -56,8 +56,6 @@ class Grading:
     optional: bool = True
     """Also run the milestone that has no points."""
     cores: int = 1
-    report: Callable[[Check], object] = _ignore
-    """Gets the result of each milestone, or of each check of a project."""
     on_status: Callable[[CheckStatus], object] = _ignore
     on_result: Callable[[str, Check], object] = _ignore
     """Gets each result that a later check can reuse, after the name of its part."""
@@ -154,7 +152,6 @@ class Grading:
                 self._count(executor, wanted[0], executor.result(wanted, tell))
             results = [self._counted[part] for part in group if part in self._counted]
             self._done.append(combined(results) if results else _not_tried(group[0]))
-            self.report(self._done[-1])
         if self._goes_on:
             self.on_status(self._status())
 
