@@ -24,8 +24,8 @@ from kvlab.course.exercise_interface import ProjectExercise, exercise, unchecked
 from kvlab.course.mydb.task import Task, task_named
 from kvlab.course.pieces import loader
 from kvlab.course.projects import status_text
-from kvlab.course.projects.parts import slowest
-from kvlab.course.runner.executor import Activity
+from kvlab.course.projects.check_parts import slowest
+from kvlab.course.runner.part_executor import Activity
 from kvlab.course.runner.project_checker import Grading
 from kvlab.course.runner.reuse_results import still_valid
 from kvlab.course.verdict import Check, CheckOutcome, Checkpoint, Hotspot, PartResults, PieceVerdict

@@ -6,9 +6,9 @@ from msgspec.structs import replace
 from kvlab.cli.terminal.check_status import status_lines
 from kvlab.cli.watch import Progress
 from kvlab.course.exercise_interface import exercise, mydb
-from kvlab.course.projects.parts import parts_of
+from kvlab.course.projects.check_parts import parts_of
 from kvlab.course.projects.status_text import SHRINKING, TRACING, about_hotspot
-from kvlab.course.runner import executor
+from kvlab.course.runner import part_executor
 from kvlab.course.runner.answer_file import Answer, AnswerReader
 from kvlab.course.runner.project_checker import Grading
 from kvlab.course.runner.worker_pool import by_urgency
@@ -81,7 +81,7 @@ def test_second_core_takes_the_current_milestone_and_later_the_fuzzer():
 
 @pytest.mark.long
 def test_fuzzer_counts_its_runs_up_to_the_true_total(monkeypatch):
-    monkeypatch.setattr(executor, "NEWS_S", 0)
+    monkeypatch.setattr(part_executor, "NEWS_S", 0)
     of, seen = mydb(4), []
     grading = Grading(of, of.project.solution_file, whole=False, fenced=False, on_status=seen.append)
     assert grading.verdict(passes_of(grading.parts[:-1], grading.piece)).passed
@@ -129,7 +129,7 @@ def test_random_run_has_no_headline_until_it_is_short(tmp_path):
 @pytest.mark.long
 @pytest.mark.parametrize("passes", [True, False])
 def test_verdict_names_the_slow_function(passes, tmp_path, monkeypatch):
-    monkeypatch.setattr("kvlab.course.projects.parts.SLOW_STEPS", 10_000)
+    monkeypatch.setattr("kvlab.course.projects.check_parts.SLOW_STEPS", 10_000)
     slow = {"import kvlab": "import kvlab\ndef idle():\n    [x for x in range(5000)]\nidle()"}
     piece = edited(1, slow | ({} if passes else WRONG[1, "evicts_the_least_recently_used"][0]), tmp_path)
     lines = screen(Grading(mydb(1), piece, whole=False).verdict())

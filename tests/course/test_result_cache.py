@@ -13,7 +13,7 @@ from kvlab.course.exercise_interface import exercise, mydb
 from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.progress import user_state
 from kvlab.course.runner import child_process, result_cache
-from kvlab.course.runner.executor import Executor
+from kvlab.course.runner.part_executor import Executor
 from kvlab.course.runner.project_checker import Grading
 from kvlab.course.runner.result_cache import Caching, ResultCache
 from kvlab.course.runner.reuse_results import still_valid

@@ -6,7 +6,7 @@ import pytest
 
 from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.mydb.task import task
-from kvlab.course.projects.parts import parts_of
+from kvlab.course.projects.check_parts import parts_of
 from kvlab.course.projects.run_checks import PartRunner
 from kvlab.script.parse import parse
 from tests.helpers.seeds import sample

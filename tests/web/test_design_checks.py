@@ -80,7 +80,7 @@ def test_check_or_trace_that_is_interrupted_has_no_answer_and_leaves_nothing_beh
 
 
 def test_page_hears_how_far_the_fuzzer_is(worker, monkeypatch):
-    monkeypatch.setattr("kvlab.course.runner.executor.NEWS_S", 0)
+    monkeypatch.setattr("kvlab.course.runner.part_executor.NEWS_S", 0)
     part = max(parts_for_page(exercise("mydb-3").project), key=lambda part: part["runs"])
     worker.ask("run_part", "mydb-3", solution_text(3), part=part["name"])
     assert 0 < worker.told[-1]["runs"] <= part["runs"]

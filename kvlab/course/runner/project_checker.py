@@ -22,11 +22,11 @@ from kvlab.course.exercise_interface import ProjectExercise, unchecked
 from kvlab.course.mydb.milestones import combined, result_of, with_checkpoint, with_milestones
 from kvlab.course.mydb.task import Task
 from kvlab.course.pieces import loader
+from kvlab.course.projects.check_parts import Part, parts_of, slowest
 from kvlab.course.projects.metrics import figures
-from kvlab.course.projects.parts import Part, parts_of, slowest
 from kvlab.course.projects.run_checks import PartRunner, run_checks
 from kvlab.course.runner import restrictions
-from kvlab.course.runner.executor import Activity, Executor
+from kvlab.course.runner.part_executor import Activity, Executor
 from kvlab.course.runner.reuse_results import still_valid
 from kvlab.course.runner.tampering import TamperCheck
 from kvlab.course.verdict import Check, CheckOutcome, Checkpoint, CheckStatus, PartResults, PieceVerdict

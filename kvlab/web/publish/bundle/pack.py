@@ -86,7 +86,11 @@ ONLY_TO_WORK = (
     *("course/curriculum.py", "course/workspace_zip.py", "course/mydb/starting_file.py"),
     *("course/projects/harness.py", "course/projects/failure_report.py", "course/projects/hard_workloads.py"),
     *("course/projects/scripted_checks.py", "course/projects/budget_checks.py"),
-    *("course/projects/fuzz_checks.py", "course/projects/parts.py", "course/projects/interrupted_writes.py"),
+    *(
+        "course/projects/fuzz_checks.py",
+        "course/projects/check_parts.py",
+        "course/projects/interrupted_writes.py",
+    ),
     *("course/given.py", "course/paste.py", "course/pieces/host.py", "course/workspace_readme.py"),
     *("course/mydb/hint_search.py", "course/mydb/sibling_model.py", "course/mydb/step_files.py"),
     *("course/projects/broken_rule.py", "course/projects/metrics.py", "course/projects/traffic.py"),

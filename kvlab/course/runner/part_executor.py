@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 
 import msgspec
 
-from kvlab.course.projects.parts import Part
+from kvlab.course.projects.check_parts import Part
 from kvlab.course.projects.run_checks import PartRunner
 from kvlab.course.projects.step_budget import METER
 from kvlab.course.verdict import Check, Hotspot
