@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import json
+import random
 from collections.abc import Iterator
 from typing import Any
 
+import mmh3
 import pytest
 from playwright.sync_api import Browser, Page
 
@@ -102,6 +104,19 @@ def test_a_module_that_the_build_left_out_is_downloaded_and_logged(browser: Brow
         with context.expect_console_message(lambda line: "lacks colorsys" in line.text) as logged:
             assert page.evaluate(RUN_IMPORTS) == "82"
         assert logged.value.type == "error"  # which fails any other test
+
+
+def test_hash_in_javascript_matches_the_mmh3_package(page: Page) -> None:
+    chance = random.Random(1)
+    cases = [(chance.randbytes(size), chance.getrandbits(32)) for size in (*range(70), 5000)]
+    code = f"import mmh3; del mmh3._unsigned_hash; str([mmh3.hash(*case) for case in {cases}])"
+    worker = f"""import {{ loadPython }} from "./python.js";
+    postMessage((await loadPython(["store"], () => {{}})).runPython({json.dumps(code)}));"""
+    page.context.route(
+        "**/imports.js", lambda route: route.fulfill(body=worker, content_type="text/javascript")
+    )
+    page.goto("glossary/")
+    assert page.evaluate(RUN_IMPORTS) == str([mmh3.hash(*case) for case in cases])
 
 
 def test_a_figure_that_waits_for_old_code_hears_that_the_code_has_changed(page: Page) -> None:

@@ -1,5 +1,6 @@
 // Loads Python, with the parts of kvlab that a worker needs.
 import { downloadNow, getFile, keepOnly, listOfFiles, live } from "./download.js";
+import { unsignedHash } from "./murmur.js";
 
 const REPORT_MS = 100; // the least time between two reports of progress
 
@@ -82,6 +83,7 @@ async function load(names, report, options = {}) {
   python.runPython("import sys; sys.path.insert(0, '/kvlab')");
   if (runsReadersCode) python.pyimport("kvlab.web.stdin_stub").install();
   else python.pyimport("kvlab.web.stdlib_fallback").install((missing) => wholeLibrary(files, missing));
+  python.pyimport("mmh3").javascript_hash = unsignedHash;
   await keepOnly(Object.values(files));
   return python;
 }

@@ -6,17 +6,27 @@ both with the real package.
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from functools import lru_cache
 
 MASK = 0xFFFF_FFFF_FFFF_FFFF
 FIRST, SECOND = 0x87C3_7B91_1142_53D5, 0x4CF5_AD43_2745_937F
+
+javascript_hash: Callable[[str, int], int] | None = None
+"""A page sets this (docs/live/engine/murmur.js). A Merkle tree hashes too much for a loop in Python."""
 
 
 @lru_cache(maxsize=8192)  # a design hashes the same long keys again and again, which costs nothing in C
 def hash(key: str | bytes, seed: int = 0, signed: bool = True) -> int:
     """Return the 32-bit hash."""
     data = key.encode() if isinstance(key, str) else key
-    found = seed & 0xFFFF_FFFF
+    seed &= 0xFFFF_FFFF
+    found = javascript_hash(data.decode("latin-1"), seed) if javascript_hash else _unsigned_hash(data, seed)
+    return found - (1 << 32) if signed and found >> 31 else found
+
+
+def _unsigned_hash(data: bytes, seed: int) -> int:
+    found = seed
     whole = len(data) // 4 * 4
     for start in range(0, whole, 4):
         found ^= _mix_short(int.from_bytes(data[start : start + 4], "little"))
@@ -24,8 +34,7 @@ def hash(key: str | bytes, seed: int = 0, signed: bool = True) -> int:
     found ^= _mix_short(int.from_bytes(data[whole:], "little")) ^ len(data)
     found = (found ^ found >> 16) * 0x85EB_CA6B & 0xFFFF_FFFF
     found = (found ^ found >> 13) * 0xC2B2_AE35 & 0xFFFF_FFFF
-    found ^= found >> 16
-    return found - (1 << 32) if signed and found >> 31 else found
+    return found ^ found >> 16
 
 
 def _mix_short(block: int) -> int:
