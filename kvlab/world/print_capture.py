@@ -19,6 +19,8 @@ WIDTH_MAX = 160
 """Characters of a line in an event."""
 PRINT_WIDTH_MAX, PRINTS_MAX, CHARACTERS_MAX = 20_000, 1000, 2_000_000
 """What a report keeps: characters of a line, lines of a run, and characters of all its lines."""
+BURST_LINES, LAST_WRITES = 20_000, 5000
+"""After so many lines of a node in one simulated moment, we keep only so many of its last writes."""
 
 
 class Print(msgspec.Struct, frozen=True):
@@ -53,6 +55,12 @@ class PrintLog:
         while len(self._lines) > PRINTS_MAX or self._characters > CHARACTERS_MAX:
             self._characters -= len(self._lines.popleft().text)
             self._dropped += 1
+
+    def skip(self, count: int) -> None:
+        """Count lines that we never get. Those before them go too, so the log has no gap."""
+        self._dropped += len(self._lines) + count
+        self._lines.clear()
+        self._characters = 0
 
     def prints(self) -> Prints:
         return Prints(tuple(self._lines), self._dropped)
@@ -105,20 +113,55 @@ class Lines(io.TextIOBase):
 
 
 class NodeLines(Lines):
-    """One stream for all simulated nodes. A line without an end stays with the node that has begun it."""
+    """One stream for all simulated nodes. A line without an end stays with the node that has begun it.
 
-    def __init__(self, here: Callable[[], Print], take: Callable[[Print], None]) -> None:
-        """`here` returns the time, the node and the line of the code that is printing."""
+    An endless loop prints millions of lines in one moment. Of such a burst, we keep the start and the end.
+    """
+
+    def __init__(
+        self,
+        moment: Callable[[], object],
+        here: Callable[[], Print],
+        take: Callable[[Print], None],
+        skip: Callable[[str, int], None],
+    ) -> None:
+        """`moment` changes with the time and the node. `here` is slower, because it also finds the line.
+
+        `skip` gets a node, and how many of its lines are left out.
+        """
         super().__init__(lambda text: take(replace(self._origin, text=text)), width=PRINT_WIDTH_MAX)
-        self._here, self._origin = here, Print(0, "", 0, "")
+        self._moment, self._here, self._skip = moment, here, skip
+        self._origin = Print(0, "", 0, "")
+        self._last_moment: object = None
+        self._lines_in_moment = self._lines_after_limit = 0
+        self._last_writes: deque[str] = deque(maxlen=LAST_WRITES)
 
     def write(self, text: str) -> int:
-        here = self._here()
-        if (here.at_ms, here.node) != (self._origin.at_ms, self._origin.node):
+        if (moment := self._moment()) != self._last_moment:
             self.end_line()
+            self._last_moment, self._lines_in_moment = moment, 0
+        if self._lines_in_moment >= BURST_LINES:
+            self._lines_after_limit += text.count("\n")
+            self._last_writes.append(text)
+            return len(text)
         if not self._begun:
-            self._origin = here
+            self._origin = self._here()
+        self._lines_in_moment += text.count("\n")
         return super().write(text)
+
+    def end_line(self) -> None:
+        if self._last_writes:
+            self._end_burst()
+        super().end_line()
+
+    def _end_burst(self) -> None:
+        text = "".join(self._last_writes)
+        if len(self._last_writes) == LAST_WRITES:
+            self._begun, text = "", text.partition("\n")[2]  # the first line may lack its start
+            self._skip(self._origin.node, self._lines_after_limit - text.count("\n"))
+        self._last_writes.clear()
+        self._origin, self._lines_after_limit = replace(self._origin, line=0), 0
+        super().write(text)
 
     def close(self) -> None:
         self.end_line()
