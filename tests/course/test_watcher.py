@@ -3,19 +3,20 @@
 from __future__ import annotations
 
 import shutil
+from unittest.mock import Mock
 
 import psutil
 import pytest
+from msgspec.structs import replace
 
 from kvlab.course import workspace
-from kvlab.course.exercise_interface import mydb
+from kvlab.course.exercise_interface import mydb, unchecked
 from kvlab.course.mydb import starting_file
 from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.pieces import loader
 from kvlab.course.runner import child_process, watcher
 from kvlab.course.runner.watcher import PieceWatcher
-
-pytestmark = pytest.mark.processes
+from kvlab.course.verdict import Check, CheckOutcome, CheckStatus, Failure
 
 PLACEMENT = loader.chapter(4)
 
@@ -29,6 +30,7 @@ def is_saved(watching):
     return [watching.saved(), watching.saved()][-1]
 
 
+@pytest.mark.processes
 def test_each_save_is_checked_once_by_a_process_that_began_before_it(mine, monkeypatch):
     started = []
     popen = child_process.subprocess.Popen
@@ -50,6 +52,7 @@ def test_each_save_is_checked_once_by_a_process_that_began_before_it(mine, monke
     assert watching.check() is None
 
 
+@pytest.mark.processes
 def test_file_that_is_saved_during_its_check_has_no_verdict_and_is_due_again(mine, monkeypatch):
     def while_it_is_saved(chapter, piece, **options):
         verdict = child_process.check_piece(chapter, piece, **options)
@@ -62,6 +65,7 @@ def test_file_that_is_saved_during_its_check_has_no_verdict_and_is_due_again(min
         assert is_saved(watching)
 
 
+@pytest.mark.processes
 def test_accident_leaves_the_progress_alone(mine):
     with PieceWatcher(mine, PLACEMENT) as watching:
         watching.piece.write_text("import signal\nsignal.raise_signal(signal.SIGKILL)\n")
@@ -70,6 +74,7 @@ def test_accident_leaves_the_progress_alone(mine):
     assert (4, "build") in mine.done()
 
 
+@pytest.mark.processes
 def test_own_milestones_stay_reached_if_you_save_during_the_fuzzer(mine):
     starting_file.begin(mine, of := mydb(4))
 
@@ -82,3 +87,35 @@ def test_own_milestones_stay_reached_if_you_save_during_the_fuzzer(mine):
         assert watching.check(report=break_it) is None
         assert watching.check().has_regressed
     assert (of.key, "build") not in mine.noted()
+
+
+@pytest.mark.parametrize(("added", "is_ended"), [("# Ask Ben\n", False), ("x = 1\n", True), (None, True)])
+def test_only_new_code_ends_a_running_check(added, is_ended, mine, monkeypatch):
+    assert is_ended_by_a_save(mine, monkeypatch, added, CheckStatus(total=3)) == is_ended
+
+
+def test_comment_ends_the_trace_of_a_failure_that_names_a_line(mine, monkeypatch):
+    crashed = Check("works", "", CheckOutcome.RAISED, failure=Failure())
+    verdict = replace(unchecked(mydb(1), mine.folder, 1), checks=(crashed,))
+    assert is_ended_by_a_save(mine, monkeypatch, "# Ask Ben\n", CheckStatus(verdict=verdict))
+
+
+def is_ended_by_a_save(mine, monkeypatch, added, status):
+    """None removes the file."""
+
+    def while_it_is_saved(chapter, piece, report, **_):
+        text = piece.read_text()
+        piece.unlink()
+        if added:
+            piece.write_text(added + text)
+        report(status)
+        return unchecked(chapter, piece, 1)
+
+    starting_file.begin(mine, mydb(1))
+    process, shown = Mock(), []
+    monkeypatch.setattr(watcher, "GraderProcess", lambda **_: process)
+    monkeypatch.setattr(watcher, "check_piece", while_it_is_saved)
+    with PieceWatcher(mine, mydb(1)) as watching:
+        assert watching.check(report=shown.append) is None, "the verdict has the old line numbers"
+    assert shown == ([] if process.kill.called else [status])
+    return process.kill.called

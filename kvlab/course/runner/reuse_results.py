@@ -28,10 +28,20 @@ def still_valid(known: PartResults, text: str) -> dict[str, Check]:
         found = result.failure.counterexample if result.failure else None
         if result.passed:
             valid[name] = replace(result, printed=_moved(result.printed, lines), digest=digest(text))
-        elif result.failure and found and not isinstance(found.violation, v.Crash):  # a crash names lines
+        elif result.failure and found and not names_a_line(result):
             found = replace(found, printed=_moved(found.printed, lines))
             valid[name] = replace(result, failure=replace(result.failure, counterexample=found))
     return valid
+
+
+def has_same_results(old: str, new: str) -> bool:
+    return _moved_lines(old, new) is not None
+
+
+def names_a_line(result: Check) -> bool:
+    """Return whether this is a failure that a new comment outdates, such as a crash."""
+    found = result.failure.counterexample if result.failure else None
+    return not result.passed and (found is None or isinstance(found.violation, v.Crash))
 
 
 def _moved_lines(old: str, new: str) -> dict[int, int] | None:

@@ -27,6 +27,7 @@ from kvlab.course.runner.child_process import (
     usable_cores,
 )
 from kvlab.course.runner.result_cache import Caching
+from kvlab.course.runner.reuse_results import has_same_results, names_a_line
 from kvlab.course.verdict import CheckStatus, PieceVerdict
 from kvlab.course.workspace import Workspace
 from kvlab.text.textfile import read_text
@@ -65,7 +66,7 @@ class PieceWatcher:
         self, *, whole: bool = False, report: Report = ignore, caching: Caching = Caching.REUSE
     ) -> PieceVerdict | None:
         """Check the file, and wait for the verdict. `whole`: explain every failure well, not only the first.
-        `report` gets the status of a design's checks. They take long, so a new save ends them.
+        `report` gets the status of a design's checks. They take long, so new code ends them.
 
         None: it's missing, it was saved again in the meantime, or the watcher was closed. Raises KvlabError
         if the grader has a bug, and OSError if the progress can't be saved.
@@ -79,7 +80,7 @@ class PieceWatcher:
 
         def meanwhile(status: CheckStatus) -> None:
             nonlocal last_status
-            if file_state(self.piece) != state:
+            if file_state(self.piece) != state and not self._is_still_useful(status, text):
                 process.kill()
                 return
             if status is not last_status:
@@ -116,6 +117,16 @@ class PieceWatcher:
             self.workspace.note_checked(self.chapter, version, verdict.passed)
             checkpoints.save(self.workspace, self.chapter, verdict)
         return verdict
+
+    def _is_still_useful(self, status: CheckStatus, text: str) -> bool:
+        """After a new comment, the checks of `text` go on. The next check then reuses their results."""
+        if status.verdict and status.verdict.first and names_a_line(status.verdict.first):
+            return False
+        state = file_state(self.piece)
+        with contextlib.suppress(OSError):
+            if state != self.checked_state and has_same_results(text, read_text(self.piece)):
+                self.checked_state = state
+        return state == self.checked_state
 
     def _start_next(self) -> None:
         with self._lock, contextlib.suppress(OSError):  # `check` tries again, and then says what's wrong
