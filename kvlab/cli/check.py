@@ -142,12 +142,7 @@ def check_command(
         say(f"kvlab check: {error}", err=True)
         sys.exit(2)
     progress = None if only else mine  # a part of the checks is no progress
-    if as_json:
-        click.echo(verdict_json.as_json(verdict))
-    else:
-        show_lines(_with_the_way_on(lines_of(verdict), of, verdict, progress))
-    for sentence in of_the_starter:
-        say(sentence, err=as_json)
+    # Save before printing: a closed pipe, as with `| head`, ends the command.
     unsaved: list[str] = []
     if progress and verdict.is_grade:
         with _saving(unsaved):
@@ -157,6 +152,12 @@ def check_command(
         if file is not None:
             with _saving(unsaved):
                 file.write_text(formatted([verdict]), encoding="utf-8")
+    if as_json:
+        click.echo(verdict_json.as_json(verdict))
+    else:
+        show_lines(_with_the_way_on(lines_of(verdict), of, verdict, progress))
+    for sentence in of_the_starter:
+        say(sentence, err=as_json)
     with _saving(unsaved):
         _offer_failure(mine, of, verdict, quiet=as_json, whole=whole)
     for why in unsaved:

@@ -6,6 +6,7 @@ import subprocess
 import sys
 import zipfile
 from concurrent.futures import ThreadPoolExecutor
+from unittest.mock import Mock
 
 import pytest
 from click.testing import CliRunner
@@ -206,6 +207,14 @@ def test_commands_lead_from_the_empty_class_to_a_pass(mine):
     said = kvlab("check")
     assert all(words in said for words in ("Build is done", "kvlab check mydb-1 --play"))
     assert kvlab("solution mydb-1") == " ".join(OURS.split())
+
+
+@pytest.mark.processes
+def test_pass_is_noted_even_if_the_pipe_is_closed(mine, monkeypatch):
+    write(mine, mydb(1), OURS)
+    monkeypatch.setattr("kvlab.cli.check.show_lines", Mock(side_effect=BrokenPipeError))
+    kvlab("check mydb-1")
+    assert ("mydb-1", "build") in mine.noted()
 
 
 def test_file_that_reset_has_made_also_settles_your_track(mine):
