@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from playwright.sync_api import BrowserContext, Page, expect
 
@@ -77,7 +79,8 @@ def test_endless_loop_does_not_hang_the_page(page: Page) -> None:
     says(page, "stuck in line 14: this never returns")
     expect(page.locator(".kv-wrong-line")).to_have_count(1)
     run(page, "self.store[key] = value", "sum(iter(int, 1))")  # it has no line to stop at
-    button(page, "Stop").press("Enter")
+    expect(page.locator(".kv-waiting")).to_contain_text(re.compile(r"still running.* \d+ s"))
+    button(page, "Stop the servers").press("Enter")
     says(page, "You stopped it")
     expect(button(page, "Run")).to_be_focused()
     run(page, '"n1"', '"n3"')

@@ -20,8 +20,11 @@ const MARKUP = `<form class="kv-live-request">
     <span class="kv-live-cable"><button type="button" class="kv-quiet"></button><select aria-label="Cable"></select></span>
     <button type="button" class="kv-quiet kv-undo">Undo</button>
     <button type="button" class="kv-quiet kv-start-again">Start again</button>
-    <button type="button" class="kv-quiet kv-stop" hidden>Stop</button>
+    <button type="button" class="kv-quiet kv-stop" hidden>Stop the servers</button>
   </div>
+  <div role="status"><p class="kv-run-note kv-waiting" hidden>
+    Your code is still running … <span aria-hidden="true"></span>
+  </p></div>
   <p class="kv-run-trouble" role="status"></p>`;
 
 export class LiveRun {
@@ -81,7 +84,7 @@ export class LiveRun {
 
   close() {
     if (!this.$(".kv-stop").hidden) this.engine.end(STOPPED); // nothing else could run behind it
-    this.$(".kv-stop").hidden = true;
+    this.endWaiting();
     this.turn++;
     this.text = null;
     this.element.classList.add("kv-has-no-servers");
@@ -132,15 +135,15 @@ export class LiveRun {
   /** Return Python's answer. Return nothing if it's too late, or if the code can't run: then the page says why. */
   async ask(method, details) {
     const { turn, page } = this;
-    const stop = this.$(".kv-stop");
-    const timer = setInterval(() => turn === this.turn && this.showWaiting(), STOP_AFTER_MS);
+    const began = performance.now();
+    const timer = setInterval(() => turn === this.turn && this.showWaiting(began), STOP_AFTER_MS);
     const answer = await this.engine
       .ask("debugger", method, details)
       .catch(({ message }) => ({ problem: message }));
     clearInterval(timer);
     if (turn !== this.turn) return undefined;
-    if (document.activeElement === stop) this.$(".kv-undo").focus();
-    stop.hidden = true;
+    if (document.activeElement === this.$(".kv-stop")) this.$(".kv-undo").focus();
+    this.endWaiting();
     this.$(".kv-run-trouble").textContent = "";
     if (!answer.problem) return answer;
     this.text = null;
@@ -150,12 +153,16 @@ export class LiveRun {
     return undefined;
   }
 
-  showWaiting() {
+  showWaiting(began) {
     if (this.engine.loading.state !== "ready") return; // the page says how far Python has loaded
     if (!this.isOpen) this.place();
     this.$(".kv-stop").hidden = false;
-    const why = this.isOpen ? "" : " Run records each line, so a start with a large ring can take a while.";
-    this.$(".kv-run-trouble").textContent = `Your code is still running …${why}`;
+    this.$(".kv-waiting").hidden = false;
+    this.$(".kv-waiting span").textContent = `${Math.round((performance.now() - began) / 1000)} s`;
+  }
+
+  endWaiting() {
+    for (const part of [".kv-stop", ".kv-waiting"]) this.$(part).hidden = true;
   }
 
   place() {
