@@ -6,6 +6,7 @@ from msgspec.structs import replace
 from kvlab.cli.terminal.check_status import status_lines
 from kvlab.cli.watch import Progress
 from kvlab.course.exercise_interface import exercise, mydb
+from kvlab.course.mydb.task import EARLIER
 from kvlab.course.projects.check_parts import parts_of
 from kvlab.course.projects.status_text import SHRINKING, TRACING, about_hotspot
 from kvlab.course.runner import part_executor
@@ -54,9 +55,11 @@ def test_status_says_how_long_and_how_far():
         total=2, own=2, rule="R", runs=36, runs_done=5, hotspot=Hotspot("run", 1, 12_000_001)
     )
     assert shown(status, "too-big", seconds=2) == (
-        "Checking too_big.py ... 2 s [..] 0 of 2 checks pass so far. Now checking (5 of 36 done): R  "
+        "Checking too_big.py ... 2 s [..] 0 of 2 checks pass so far. "
+        "Now checking (5 of 36 random runs done): R  "
         "Why it's slow: your `run` ran once, with about 12 million turns of its loops."
     )
+    assert "(5 of 36 earlier milestones done)" in shown(replace(status, milestone=EARLIER))
     first = mydb(9).project.milestones[0]
     assert first.example.splitlines()[0] in shown(replace(status, milestone=first.name), with_task=True)
 

@@ -78,7 +78,9 @@ def test_page_says_how_far_it_is_and_run_works_meanwhile(page):
     last = page.evaluate("document.querySelector('kv-exercise').about.parts.findLast((a) => a.runs > 1).name")
     check(page, RIGHT, holds=f"asked === 'run_part' && request.includes('{last}')")
     says(page, re.compile(r"This chapter's own \d+ milestones pass"))
-    expect(page.locator(".kv-check-progress")).to_contain_text(re.compile(r"\(\d+ of \d+ done\)\d+ s"))
+    expect(page.locator(".kv-check-progress")).to_contain_text(
+        re.compile(r"\(\d+ of \d+ random runs done\)\d+ s")
+    )
     expect(page.locator(".kv-check-ok")).to_have_count(TOTAL - 1, timeout=PATIENCE_MS)
     expect(page.locator(".kv-next")).to_be_hidden()
     button(page, "Run").click()

@@ -25,8 +25,8 @@ export class CheckProgress {
     this.showOutdated(false);
   }
 
-  show({ label, rule, runs, runsDone }) {
-    this.label.textContent = runs > 1 ? `${label} (${runsDone} of ${runs} done)` : label;
+  show({ label, rule, runs, runsDone, unit }) {
+    this.label.textContent = runs > 1 ? `${label} (${runsDone} of ${runs} ${unit} done)` : label;
     this.rule.innerHTML = marked(rule);
     this.bar.hidden = runs === 1;
     this.bar.value = runsDone / runs;

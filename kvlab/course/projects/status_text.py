@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from kvlab.course.mydb.task import EARLIER
 from kvlab.course.verdict import Check, CheckOutcome, CheckStatus, Hotspot
 from kvlab.explain import violation as v
 from kvlab.explain.counterexample import Counterexample
@@ -30,7 +31,14 @@ def now_checking(status: CheckStatus) -> str:
     """Return the label for the rule that is being checked."""
     if len(status.outcomes) == status.total:
         return "Now the optional one"
-    return f"Now checking ({status.runs_done} of {status.runs} done)" if status.runs > 1 else "Now checking"
+    if status.runs <= 1:
+        return "Now checking"
+    return f"Now checking ({status.runs_done} of {status.runs} {unit_of(status.milestone)} done)"
+
+
+def unit_of(milestone: str) -> str:
+    """Return what a long milestone counts. In a project or a case, only the fuzzer's checks count."""
+    return "earlier milestones" if milestone == EARLIER else "random runs"
 
 
 def about_hotspot(hotspot: Hotspot) -> str:

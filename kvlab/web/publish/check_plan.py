@@ -26,6 +26,7 @@ def parts_for_page(project: Project) -> list[dict[str, Any]]:
                 "name": part.name,
                 "rule": part.rule,
                 "runs": part.runs,
+                "unit": status_text.unit_of(part.milestone),
                 "isOwn": part.is_own,
                 "square": square,
                 "soFar": status_text.so_far(status, is_mydb=isinstance(project, Task)),

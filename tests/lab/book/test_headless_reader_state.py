@@ -468,7 +468,9 @@ def test_all_checks_of_a_project_run_once_and_say_how_far_they_are(designer: Rea
         designer.presses("a")
         designer.presses("a")
         assert "is being checked" in designer.context.notice
-        await designer.sees("✓ ○", "1 of 9 checks pass so far", "Now checking (3 of 8 done): B is the rule.")
+        await designer.sees(
+            "✓ ○", "1 of 9 checks pass so far", "Now checking (3 of 8 random runs done): B is the rule."
+        )
         assert TO_DO.rule not in designer.text, "that was the last verdict"
         designer.presses("r")
         await designer.until(lambda: designer.controls.driver.config.nodes > 1)
