@@ -40,6 +40,8 @@ PROBE_S = 0.005
 """How long a laptop's browser takes for an empty loop of that many turns."""
 SLOWNESS_MAX = 100
 """A browser may freeze a hidden page in the middle of that loop. The next tick must still come."""
+SKIPPED_JUMPS, QUICK_JUMPS_S = 30, 0.001
+"""A browser's clock takes longer than a turn of most loops. So after two quick looks, we skip some jumps."""
 
 
 class Workload(NamedTuple):
@@ -153,10 +155,18 @@ class Guard:
             self._undo.append(bool)
             return
 
+        skips, looked_s = 0, 0.0
+
         def look(code: CodeType, *_: object) -> object:
+            nonlocal skips, looked_s
+            if skips:
+                skips -= 1
+                return None
             if code.co_filename not in self._files:
                 return _monitoring.DISABLE
-            if time.perf_counter() >= self._due_s:
+            before_s, looked_s = looked_s, time.perf_counter()
+            skips = SKIPPED_JUMPS if looked_s - before_s < QUICK_JUMPS_S else 0
+            if looked_s >= self._due_s:
                 self._due_s = self._tick_s * slowness() + time.perf_counter()
                 self._tick(0, sys._getframe(1))
             return None

@@ -94,3 +94,11 @@ def test_the_outer_guard_goes_on_after_an_inner_one(browser):
             pass
         with pytest.raises(PieceFailed, match="this never returns"):
             browser.loop(range(100))
+
+
+def test_quick_loop_seldom_looks_at_the_clock_and_still_ends(browser, monkeypatch):
+    looks, turns = count(), iter(range(1_000_000))
+    monkeypatch.setattr(time, "perf_counter", lambda: next(looks) * loop_guard.QUICK_JUMPS_S * 0.9)
+    with pytest.raises(PieceFailed, match="this never returns"), browser.guard("mine.py"):
+        browser.loop(turns)
+    assert next(turns) > 20 * next(looks)
