@@ -17,6 +17,8 @@ from kvlab.course.pieces import loader
 from kvlab.course.runner import child_process, watcher
 from kvlab.course.runner.watcher import PieceWatcher
 from kvlab.course.verdict import Check, CheckOutcome, CheckStatus, Failure
+from kvlab.explain.counterexample import Counterexample
+from kvlab.explain.violation import Crash, Unchecked
 
 PLACEMENT = loader.chapter(4)
 
@@ -90,14 +92,23 @@ def test_own_milestones_stay_reached_if_you_save_during_the_fuzzer(mine):
 
 
 @pytest.mark.parametrize(("added", "is_ended"), [("# Ask Ben\n", False), ("x = 1\n", True), (None, True)])
-def test_only_new_code_ends_a_running_check(added, is_ended, mine, monkeypatch):
-    assert is_ended_by_a_save(mine, monkeypatch, added, CheckStatus(total=3)) == is_ended
+def test_only_new_code_ends_a_search(added, is_ended, mine, monkeypatch):
+    assert is_ended_by_a_save(mine, monkeypatch, added, CheckStatus(runs=36)) == is_ended
 
 
-def test_comment_ends_the_trace_of_a_failure_that_names_a_line(mine, monkeypatch):
-    crashed = Check("works", "", CheckOutcome.RAISED, failure=Failure())
-    verdict = replace(unchecked(mydb(1), mine.folder, 1), checks=(crashed,))
-    assert is_ended_by_a_save(mine, monkeypatch, "# Ask Ben\n", CheckStatus(verdict=verdict))
+def test_comment_ends_a_single_run_because_it_may_be_endless(mine, monkeypatch):
+    assert is_ended_by_a_save(mine, monkeypatch, "# Ask Ben\n", CheckStatus(runs=1))
+
+
+@pytest.mark.parametrize(
+    ("violation", "is_random", "is_ended"),
+    [(Unchecked(reason=""), True, False), (Unchecked(reason=""), False, True), (Crash(error=""), True, True)],
+)
+def test_comment_lets_only_a_reusable_random_run_shrink(violation, is_random, is_ended, mine, monkeypatch):
+    failure = Failure(counterexample=Mock(Counterexample, violation=violation, is_random=is_random))
+    failed = Check("works", "", CheckOutcome.FAILED, failure=failure)
+    status = CheckStatus(verdict=replace(unchecked(mydb(1), mine.folder, 1), checks=(failed,)))
+    assert is_ended_by_a_save(mine, monkeypatch, "# Ask Ben\n", status) == is_ended
 
 
 def is_ended_by_a_save(mine, monkeypatch, added, status):

@@ -119,8 +119,8 @@ class PieceWatcher:
         return verdict
 
     def _is_still_useful(self, status: CheckStatus, text: str) -> bool:
-        """After a new comment, the checks of `text` go on. The next check then reuses their results."""
-        if status.verdict and status.verdict.first and names_a_line(status.verdict.first):
+        """After a new comment, a search on `text` goes on. The next check then reuses its results."""
+        if not _is_searching(status):
             return False
         state = file_state(self.piece)
         with contextlib.suppress(OSError):
@@ -143,3 +143,11 @@ class PieceWatcher:
                 self._busy.kill()
             if self._ready is not None:
                 self._ready.close()
+
+
+def _is_searching(status: CheckStatus) -> bool:
+    """A single run or a trace isn't worth waiting for: with new line numbers, it may have to be repeated."""
+    if status.verdict is None or (first := status.verdict.first) is None:
+        return status.runs > 1
+    found = first.failure and first.failure.counterexample
+    return bool(found and found.is_random) and not names_a_line(first)
