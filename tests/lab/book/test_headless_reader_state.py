@@ -313,7 +313,9 @@ def test_a_browsers_tab_says_that_it_has_no_editor(reader: Reader) -> None:
 def test_r_runs_neither_the_starter_nor_a_file_that_cannot_be_loaded(reader: Reader, starter: bool) -> None:
     async def run() -> None:
         reader.presses("r")
-        assert "There is nothing to run yet." in reader.context.notice
+        assert (
+            "There is nothing to run yet." if starter else "Your file can't run yet."
+        ) in reader.context.notice
 
     if starter:
         reader.mine.reset(chapter(1))

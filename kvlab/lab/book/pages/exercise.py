@@ -328,7 +328,9 @@ class ExercisePage(BookPage):
             if isinstance(self._of, Chapter)
             else bool(self._of.project.starter) or self._mine.has_begun(self._of)
         )
-        if (verdict and verdict.problem) or not begun:
+        if verdict and verdict.problem and begun:
+            raise UserError(f"Your file can't run yet. Press e, and look at {verdict.problem.place}")
+        if not begun:
             raise UserError(f"There is nothing to run yet. Press e, and work on {self._of.piece}")
 
     def _watch_failure(self) -> None:
