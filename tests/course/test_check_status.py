@@ -1,10 +1,13 @@
 """What the reader sees while the checks of a design run."""
 
+from unittest.mock import Mock
+
 import pytest
 from msgspec.structs import replace
 
 from kvlab.cli.terminal.check_status import status_lines
 from kvlab.cli.watch import Progress
+from kvlab.course.digests import digest
 from kvlab.course.exercise_interface import exercise, mydb
 from kvlab.course.mydb.task import EARLIER
 from kvlab.course.projects.check_parts import parts_of
@@ -13,7 +16,7 @@ from kvlab.course.runner import part_executor
 from kvlab.course.runner.answer_file import Answer, AnswerReader
 from kvlab.course.runner.project_checker import Grading
 from kvlab.course.runner.worker_pool import by_urgency
-from kvlab.course.verdict import Check, CheckOutcome, CheckStatus, Hotspot, PartResults
+from kvlab.course.verdict import Check, CheckOutcome, Checkpoint, CheckStatus, Hotspot, PartResults
 from kvlab.course.verdict_text import ROWS, verdict_lines
 from tests.course.verdicts import EACH_CHECK
 from tests.helpers.seeds import sample
@@ -147,3 +150,25 @@ def test_half_a_line_waits_for_its_end_and_an_unsigned_one_never_counts(tmp_path
         path.write_bytes(written)
         reader.read_on()
         assert reader.status == expected
+
+
+@pytest.mark.parametrize(
+    ("is_wanted", "last", "counts"), [(True, PASSED, True), (False, PASSED, False), (True, FAILED, False)]
+)
+def test_optional_milestone_counts_only_if_it_is_wanted_after_a_pass(is_wanted, last, counts):
+    of, counted = mydb(9), {}
+    grading = Grading(of, of.project.solution_file, optional=is_wanted, on_result=counted.__setitem__)
+    *_, required, optional = (part.name for part in grading.parts)
+    known = passes_of(grading.parts, grading.piece)
+    known.results[required] = Check(
+        "survives_the_fuzzer", "", last, digest=digest(known.text), milestone="survives_the_fuzzer"
+    )
+    grading.verdict(known)
+    assert (optional in counted) == counts
+
+
+def test_report_is_given_the_text_of_the_last_new_milestone(monkeypatch):
+    monkeypatch.setattr("kvlab.course.projects.run_checks.Earlier", earlier := Mock())
+    grading = Grading(mydb(1), mydb(1).project.solution_file, checkpoint=Checkpoint(("first",), "a = 1"))
+    grading.run_part(grading.parts[0])
+    assert earlier.call_args.kwargs["passing"] == "a = 1"

@@ -84,3 +84,16 @@ def test_page_hears_how_far_the_fuzzer_is(worker, monkeypatch):
     part = max(parts_for_page(exercise("mydb-3").project), key=lambda part: part["runs"])
     worker.ask("run_part", "mydb-3", solution_text(3), part=part["name"])
     assert 0 < worker.told[-1]["runs"] <= part["runs"]
+
+
+def test_page_hears_why_a_file_is_slow(worker, monkeypatch):
+    monkeypatch.setattr("kvlab.course.projects.check_parts.SLOW_STEPS", 10_000)
+    text = f"{FORGETFUL}\ndef idle():\n    [x for x in range(50_000)]\nidle()\n"
+    verdict = worker.ask("verdict", "mydb-1", text, results=results_of([worker], "mydb-1", text))
+    assert verdict["slow"]["said"].startswith("Why it's slow: your `idle` ran")
+
+
+def test_milestone_waits_for_a_headline_that_the_trace_may_change(worker, monkeypatch):
+    monkeypatch.setattr(status_text, "has_final_headline", lambda _: False)
+    early = worker.ask("verdict", "mydb-1", FORGETFUL, results=results_of([worker], "mydb-1", FORGETFUL))
+    assert early["milestone"]["soFar"] == status_text.TRACING
