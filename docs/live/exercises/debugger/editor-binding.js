@@ -39,7 +39,7 @@ export class EditorBinding {
     const { editor } = this;
     Object.assign(this, { view, text, annotations, isStale: editor.getValue() !== text });
     if (this.isStale) return this.withdraw();
-    if (staysInPlace) return this.restore();
+    if (staysInPlace) return this.restoreInPlace();
     this.showJumps();
     editor.resize(); // the row of buttons has taken some of its room
     mark(editor, view.error_line, view.headline);
@@ -93,6 +93,15 @@ export class EditorBinding {
     this.showJumps();
     mark(this.editor, this.view.error_line, this.view.headline);
     if (this.view.frame) this.overlay.reopen(this.view, this.annotations);
+  }
+
+  /** The row of buttons pushes the editor down. Scrolling as far keeps each line where it was. */
+  restoreInPlace() {
+    const { editor, jumps } = this;
+    const height = jumps.offsetHeight;
+    this.restore();
+    editor.resize();
+    editor.session.setScrollTop(editor.session.getScrollTop() + jumps.offsetHeight - height);
   }
 
   // -- the buttons -------------------------------------------------------------------------------
