@@ -24,6 +24,7 @@ const MARKUP = `<form class="kv-live-request">
   </div>
   <div role="status"><p class="kv-run-note kv-waiting" hidden>
     Your code is still running … <span aria-hidden="true"></span>
+    <small>If you have a ring, each server first places 1,000 keys for its picture. With many tokens, that takes long.</small>
   </p></div>
   <p class="kv-run-trouble" role="status"></p>`;
 
