@@ -110,8 +110,8 @@ async function attack({ ask, say, room, engine, code, mine }) {
 async function explainFailure({ ask, say, room, engine, code }) {
   showCard();
   say("A run fails. The fuzzer makes it smaller, so it's easier to read …");
-  room.replaceChildren();
-  const failure = await ask("failure");
+  room.innerHTML = '<progress aria-label="The fuzzer is working"></progress>';
+  const failure = await ask("failure").finally(() => room.replaceChildren());
   say(failure.run ? FOUND : failure.headline);
   showFailure(room, failure, { engine, ...code });
 }
