@@ -154,6 +154,48 @@ def test_check_works_after_a_hang_and_without_its_second_worker(browser, address
         says(page, re.compile(r"^Milestone \d of"))
 
 
+def test_lines_do_not_move_the_code_that_the_reader_is_at(page):
+    top = "document.querySelector('kv-exercise').editor.renderer.textToScreenCoordinates(3, 0).pageY"
+    check(page, f"{CRASHES}again = 1\n" + "\n" * 40, holds="asked === 'explain'")
+    expect(page.locator(".kv-tracing")).to_be_visible(timeout=PATIENCE_MS)
+    page.locator("kv-exercise").evaluate("({ editor }) => editor.gotoLine(4, 0, false)")
+    before = page.evaluate(top)
+    page.evaluate(RELEASE)
+    expect(page.locator(".kv-jumps")).to_be_visible(timeout=PATIENCE_MS)
+    page.wait_for_function(f"Math.abs({top} - {before}) < 2")
+    expect(page.locator(".kv-tracing")).to_have_count(0)
+
+
+def test_edit_removes_the_squares_of_a_stopped_check(page):
+    check(page, RIGHT, holds="asked === 'verdict'")
+    says(page, "This chapter's own")
+    button(page, "Stop").click()
+    expect(page.locator(".kv-check-ok")).not_to_have_count(0)
+    write(page, CRASHES)
+    expect(page.locator(".kv-check-ok")).to_have_count(0)
+
+
+def test_check_on_a_phone_outlives_stopped_servers_and_its_pass_stays_in_view(browser, address):
+    with visit(browser, address) as context:
+        context.add_init_script(SPY)
+        page = context.new_page()
+        page.set_viewport_size({"width": 390, "height": 844})
+        page.goto("exercises/?chapter=mydb-1")
+        says(page, "Ready")
+        check(page, solution_text(1), holds="asked === 'run_part'")
+        page.wait_for_function("held.length", timeout=PATIENCE_MS)
+        page.evaluate("window.holds = null")
+        button(page, "Run").click()
+        button(page, "Stop the servers").click()
+        says(page, "The checks go on")
+        page.locator("kv-exercise").evaluate("(exercise) => exercise.showCodeAndVerdict()")
+        expect(page.locator(".kv-next")).to_be_in_viewport(timeout=PATIENCE_MS)
+        button(page, "Watch it survive the bad day").click()
+        expect(headline(page)).to_contain_text("survives", timeout=PATIENCE_MS)
+        write(page, "def (")
+        expect(page.locator(".kv-room")).not_to_contain_text("survive")
+
+
 def test_pass_of_an_older_text_counts_for_nothing_even_after_a_reload(page):
     page.evaluate("localStorage.removeItem('kvlab-progress')")
     page.locator("kv-exercise").evaluate("(exercise) => exercise.keep({ checkpoint: undefined })")

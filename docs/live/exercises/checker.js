@@ -139,7 +139,7 @@ export class Checker {
     watch: () => () => {},
     isIdle: () => Boolean(this.worker) && this.ready && !this.requests.size,
     ask: async (name, asked, details = {}) => JSON.parse(await this.ask("figure", { name, asked, details: JSON.stringify(details) })),
-    end: () => this.stop("You stopped it."), // an Engine's reason is no sentence
+    end: () => this.stopForeground("You stopped it."), // an Engine's reason is no sentence
   };
 
   fail(error) {
@@ -153,6 +153,15 @@ export class Checker {
   stop(why) {
     this.end(why);
     this.start();
+  }
+
+  /** Like `stop`, but the work in the background goes on in the next worker. */
+  stopForeground(why) {
+    const background = [...this.requests].filter(([, { interrupt, isCancelled }]) => interrupt && !isCancelled);
+    for (const [id] of background) this.requests.delete(id);
+    this.end(why);
+    this.requests = new Map(background);
+    this.start({ isQuiet: background.length > 0 });
   }
 
   end(why) {

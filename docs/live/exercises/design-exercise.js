@@ -82,6 +82,7 @@ export class DesignExercise extends Exercise {
     super.edited();
     this.labelCheckButton();
     this.progress.showOutdated(this.isOutdated);
+    if (this.stopped && !this.checking) this.showSquares([]); // those of a check that has no verdict
   }
 
   async check() {
@@ -177,8 +178,11 @@ export class DesignExercise extends Exercise {
 
   async trace(check, verdict, text) {
     const pane = Object.assign(this.$(".kv-pane"), { ariaBusy: "true" });
+    const bar = Object.assign(element("progress", "kv-tracing"), { ariaLabel: verdict.tracing });
+    this.$(".kv-verdict-bar").append(bar);
     const traced = await check.explained().catch(({ message }) => withoutTrace(verdict, message));
     pane.ariaBusy = null;
+    bar.remove();
     if (check.isCancelled) return;
     if (JSON.stringify(traced.checks) === JSON.stringify(verdict.checks) && traced.run)
       return this.showTrace(verdict, traced);
@@ -211,6 +215,7 @@ export class DesignExercise extends Exercise {
   }
 
   showStopped(why) {
+    if (this.checking) return super.showStopped("You stopped the servers. The checks go on.");
     this.stopped = why; // Python starts again, and then repeats it
     this.failure = null; // its record has ended with the old Python
     super.showStopped(why);

@@ -184,6 +184,14 @@ export class Layout extends HTMLElement {
     this.$(".kv-pane").scrollTop = 0;
   }
 
+  /** On a phone, the task stands above the code. A reader who has scrolled past it stays at the code. */
+  changeTask(change) {
+    const top = () => this.$(".kv-code-side").getBoundingClientRect().top;
+    const before = top();
+    change();
+    if (scrollY && before < innerHeight / 2) scrollBy({ top: top() - before, behavior: "instant" });
+  }
+
   /** Scroll to a part that the reader has asked for. Next to the code, only its pane scrolls. */
   reveal(part, block = "nearest") {
     const pane = this.$(".kv-pane");

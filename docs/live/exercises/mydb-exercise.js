@@ -115,8 +115,10 @@ export class MydbExercise extends DesignExercise {
 
   /** Make this milestone the task. Without one, the whole task is open. */
   showMilestone(milestone) {
-    this.$(".kv-current").replaceChildren(milestone ? drawMilestone(milestone) : "");
-    this.$(".kv-whole-task").open = !milestone;
+    this.changeTask(() => {
+      this.$(".kv-current").replaceChildren(milestone ? drawMilestone(milestone) : "");
+      this.$(".kv-whole-task").open = !milestone;
+    });
   }
 
   followMilestone({ reached, checkpoint, changed }, text) {
@@ -312,6 +314,15 @@ export class MydbExercise extends DesignExercise {
   endCheck(why) {
     super.endCheck(why);
     this.$(".kv-now-checking").replaceChildren();
+    if (why && this.checkpoint) this.showMilestone(this.about.milestones[this.currentSquare]);
+  }
+
+  /** The bad day that has ended well was that of another text. */
+  sayChanged() {
+    super.sayChanged();
+    this.$(".kv-room .kv-to-run")?.remove();
+    if (this.dayShown) this.closeRun();
+    this.dayShown = null;
   }
 
   /** A new milestone can take long, so its task and tips come first. The earlier ones would only flicker by. */
