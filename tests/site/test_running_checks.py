@@ -166,13 +166,13 @@ def test_lines_do_not_move_the_code_that_the_reader_is_at(page):
     expect(page.locator(".kv-tracing")).to_have_count(0)
 
 
-def test_edit_removes_the_squares_of_a_stopped_check(page):
+def test_edit_removes_the_marks_of_a_stopped_check(page):
     check(page, RIGHT, holds="asked === 'verdict'")
     says(page, "This chapter's own")
     button(page, "Stop").click()
-    expect(page.locator(".kv-check-ok")).not_to_have_count(0)
+    expect(page.locator(".kv-measured")).not_to_be_empty()
     write(page, CRASHES)
-    expect(page.locator(".kv-check-ok")).to_have_count(0)
+    expect(page.locator(".kv-check-ok, .kv-measured > *")).to_have_count(0)
 
 
 def test_check_on_a_phone_outlives_stopped_servers_and_its_pass_stays_in_view(browser, address):

@@ -82,7 +82,7 @@ export class DesignExercise extends Exercise {
     super.edited();
     this.labelCheckButton();
     this.progress.showOutdated(this.isOutdated);
-    if (this.stopped && !this.checking) this.showSquares([]); // those of a check that has no verdict
+    if (this.stopped && !this.checking) this.withdrawMarks(); // those of a check that has no verdict
   }
 
   async check() {

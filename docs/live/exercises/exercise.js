@@ -232,8 +232,13 @@ export class Exercise extends Layout {
 
   sayChanged() {
     this.say(`${CHANGED} Check it again.`);
-    this.showSquares([]);
+    this.withdrawMarks();
     this.offerWayOn(false);
+  }
+
+  /** Remove what is green, because it's about another text. */
+  withdrawMarks() {
+    this.showSquares([]);
   }
 
   /** Remove what the page says about an earlier text. */

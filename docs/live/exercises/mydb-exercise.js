@@ -124,8 +124,8 @@ export class MydbExercise extends DesignExercise {
   followMilestone({ reached, checkpoint, changed }, text) {
     if (ownFile(this.number)) this.keep({ checkpoint });
     this.showMilestone(this.about.milestones[reached]);
-    if (text === this.editor.getValue())
-      this.changedLines.show(changed, JSON.parse(checkpoint).passed.length);
+    const count = Math.min(JSON.parse(checkpoint).passed.length, this.about.rules.length); // not the optional one
+    if (text === this.editor.getValue()) this.changedLines.show(changed, count);
   }
 
   /** Show the task of a milestone that the reader hasn't begun. Its failure is one click away. */
@@ -315,6 +315,11 @@ export class MydbExercise extends DesignExercise {
     super.endCheck(why);
     this.$(".kv-now-checking").replaceChildren();
     if (why && this.checkpoint) this.showMilestone(this.about.milestones[this.currentSquare]);
+  }
+
+  withdrawMarks() {
+    super.withdrawMarks();
+    this.$(".kv-measured").replaceChildren();
   }
 
   /** The bad day that has ended well was that of another text. */
