@@ -24,7 +24,7 @@ const MARKUP = `<form class="kv-live-request">
   </div>
   <div role="status"><p class="kv-run-note kv-waiting" hidden>
     Your code is still running … <span aria-hidden="true"></span>
-    <small>If you have a ring, each server first places 1,000 keys for its picture. With many tokens, that takes long.</small>
+    <small>Is it an endless loop? A ring with many tokens is slow too: each server places 1,000 keys for its picture.</small>
   </p></div>
   <p class="kv-run-trouble" role="status"></p>`;
 
