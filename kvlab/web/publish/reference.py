@@ -401,6 +401,11 @@ def report_limits() -> Iterator[str]:
         ("notes", str(excerpt.NOTES_MAX), "other notes are left out"),
         ("printed lines", str(report.PRINTS_SHOWN), "you see the last ones, and how many there were"),
         ("printed lines, with `--all` or `--json`", f"{print_capture.PRINTS_MAX:,}", "you get the last ones"),
+        (
+            "lines that a simulated node prints in one moment",
+            f"{print_capture.BURST_LINES:,}",
+            "of the rest, you get the last ones, without their line numbers",
+        ),
         ("characters in a printed line", f"{print_capture.PRINT_WIDTH_MAX:,}", cut),
         ("characters in all printed lines", f"{print_capture.CHARACTERS_MAX:,}", "you get the last lines"),
         ("characters in the text of an exception", f"{load_file.ERROR_MAX:,}", cut),
