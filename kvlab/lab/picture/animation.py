@@ -86,6 +86,7 @@ class Film:
         self.deleted: tuple[bytes, ...] = ()  # the values of the key that a server has removed last
         self.lives_ms: dict[Key, int] = {}  # of the keys that expire
         self.joined = NodeId("")  # the server that the last change of the ring added
+        self._first_install: e.RingChanged | None = None  # of that ring. Each node reports its own
         self.marks: dict[NodeId, str] = {}  # what has just happened to a server: restarted, repaired
         self.erased: dict[NodeId, tuple[e.LogEntry, ...]] = {}  # from logs, since the last operation began
         self.gift_card = GiftCard()
@@ -327,6 +328,7 @@ class Film:
                 before = {member.node for member in self.model.ring.members}
                 new = (member.node for member in event.ring.members if member.node not in before)
                 self.joined = next(new, NodeId(""))
+                self._first_install = event
 
     def _note_gone(self, gone: Gone) -> None:
         self.gone = [*self.gone, gone][-GONE_MAX:]
@@ -396,6 +398,8 @@ class Film:
                 return self.stage.introduces(Stage.gossip) and not self.tried and self._faulty
             case e.Locked():
                 return not (self.tried or self.flights or self._tells_a_loss()) and self._faulty
+            case e.RingChanged() if isinstance(self.news, e.NodeKilled | e.NodePaused | e.Partitioned):
+                return event is self._first_install
             case e.RingChanged():
                 return event.phase == "installed"
             case e.Shown(what="ring"):

@@ -10,7 +10,17 @@ from kvlab.lab.captions.words import COLUMNS, ROWS
 from kvlab.lab.drawing.format_values import wrapped
 from kvlab.lab.picture.animation import Film
 from kvlab.trace.cluster_state import Model
-from kvlab.trace.events import Hinted, NodeDied, NodeFault, NodeKilled, NodeLeft, OpEnded, OpStarted, Removed
+from kvlab.trace.events import (
+    Hinted,
+    NodeDied,
+    NodeFault,
+    NodeKilled,
+    NodeLeft,
+    OpEnded,
+    OpStarted,
+    Removed,
+    RingChanged,
+)
 from tests.facts.events import MILK, OP, asks, begins, ends, model_of, stores
 from tests.lab.headless_lab import Reader
 from tests.lab.sample_events import KEY, births, config, put
@@ -154,3 +164,10 @@ def test_an_answer_that_was_not_needed_does_not_change_how_a_read_is_told(before
     read = begins("get", needs=1), other[:3], needed, last
     model = model_of(5, stores("n3", MILK), *read)
     assert outcome(model, model.operations[OP]).endswith("n3 has milk: the answer came from n4.")
+
+
+def test_node_that_installs_a_ring_late_does_not_hide_a_kill():
+    ring = msgspec.structs.replace(film_of().model.ring, epoch=1)
+    first, late = RingChanged(10, "n1", ring, "installed"), RingChanged(12, "n2", ring, "installed")
+    assert said(first, NodeKilled(11, "n3"), late).startswith("n3 is dead")
+    assert said(NodeKilled(9, "n3"), first, late).startswith("The ring now has")
