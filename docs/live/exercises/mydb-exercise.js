@@ -314,7 +314,8 @@ export class MydbExercise extends DesignExercise {
   endCheck(why) {
     super.endCheck(why);
     this.$(".kv-now-checking").replaceChildren();
-    if (why && this.checkpoint) this.showMilestone(this.about.milestones[this.currentSquare]);
+    const reached = Math.max(this.currentSquare, this.squareShown ?? 0);
+    if (why && this.checkpoint) this.showMilestone(this.about.milestones[reached]);
   }
 
   withdrawMarks() {
