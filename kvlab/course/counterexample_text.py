@@ -10,7 +10,8 @@ from kvlab.course.projects.measurement_text import bar_lines, ring_lines
 from kvlab.course.projects.status_text import has_final_headline, while_tracing
 from kvlab.course.verdict import Check, Measurement
 from kvlab.explain.counterexample import Counterexample
-from kvlab.explain.text.report import BLANK, COLUMNS, Role, Row, opening_rows, report_rows, timeline_rows
+from kvlab.explain.text.report import opening_rows, report_rows, timeline_rows
+from kvlab.explain.text.rows import BLANK, COLUMNS, Role, Row
 from kvlab.text.wrapping import wrapped
 
 CODE_ROWS_MIN = 9

@@ -8,7 +8,8 @@ from typing import Literal
 import msgspec
 
 from kvlab.explain.counterexample import Counterexample
-from kvlab.explain.explanation import NONE_FOUND, Explanation
+from kvlab.explain.explanation import Explanation
+from kvlab.explain.no_steps import NONE_FOUND
 from kvlab.world.print_capture import Prints
 
 Key = int | str

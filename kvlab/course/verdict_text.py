@@ -21,6 +21,7 @@ from kvlab.course.projects.measurement_text import in_words, measurement_lines
 from kvlab.course.projects.status_text import about_hotspot
 from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, Failure, Key, PieceVerdict
 from kvlab.explain.text import report
+from kvlab.explain.text.rows import COLUMNS
 from kvlab.fuzz.report import narrowed
 from kvlab.text.wrapping import WIDTH_MAX, rewrapped, sentences, with_command, wrapped
 from kvlab.world.print_capture import Prints
@@ -146,7 +147,7 @@ def _first_failure_of_a_design(
     check = verdict.first
     assert check is not None
     assert check.failure is not None
-    found, room = check.failure.counterexample, min(columns, report.COLUMNS)
+    found, room = check.failure.counterexample, min(columns, COLUMNS)
     prints = _above(print_lines(found.printed, columns, again, whole=False)) if found else []
     states = [*_states(verdict, check, again, has_prints=bool(prints))]
     state = next((one for one in states if len(f"{title}  {one}") <= room), states[-1])

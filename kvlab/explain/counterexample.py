@@ -9,7 +9,8 @@ from enum import StrEnum
 
 import msgspec
 
-from kvlab.explain.explanation import Explanation, NoSteps
+from kvlab.explain.explanation import Explanation
+from kvlab.explain.no_steps import NoSteps
 from kvlab.explain.violation import Violation
 from kvlab.world.print_capture import Prints
 

@@ -10,7 +10,6 @@ import msgspec
 
 from kvlab.explain.text.times import in_a_column
 from kvlab.text.cells import beginning, columns_of, filled, padded, writable
-from kvlab.usercode.load_file import described
 
 COLUMNS, ROWS = 80, 34
 """The size of an explanation. With the lines around it, a failure fits into 40 rows."""
@@ -19,28 +18,6 @@ _TIME, _GAP, _CUT = 8, "  ", "..."
 """The fewest columns in front of a sentence, what separates two cells of a table, and what ends a cut one."""
 _SPACE = re.compile(r"(?<![Ll]ine) | (?!\d)|[\n\r\t]")
 """Where a line may break: anywhere but inside "line 12"."""
-
-
-class NoSteps(msgspec.Struct, frozen=True):
-    """Why a failure has no explanation. The failure itself is certain."""
-
-    reason: str
-
-    def __str__(self) -> str:
-        return f"No steps: {self.reason}"
-
-    @classmethod
-    def after(cls, error: Exception) -> NoSteps:
-        """Return the reason for an error in our own code."""
-        return cls(f"kvlab's explanation has a bug ({described(error).splitlines()[0]}).")
-
-
-ANOTHER_WAY = NoSteps("the replay went another way. Does your code loop over a set?")
-TOO_COSTLY = NoSteps("this run does too much for kvlab to follow it line by line.")
-ENDLESS = NoSteps("kvlab doesn't replay an endless loop.")
-SHARED = NoSteps("one node reaches into another, so kvlab would blame the wrong lines.")
-LOST_TRACK = NoSteps("a value in a large `disk` has changed, and kvlab didn't see where.")
-NONE_FOUND = NoSteps("kvlab has found none that leads to this failure.")
 
 
 class KeyMoment(msgspec.Struct, frozen=True):

@@ -22,8 +22,10 @@ from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.analysis.line_ranking import NO_EARLIER_FILE, Earlier
 from kvlab.explain.analysis.slicing_criterion import with_its_return
 from kvlab.explain.counterexample import Counterexample
+from kvlab.explain.events.selection import Recording
 from kvlab.explain.excerpt import excerpt_of
-from kvlab.explain.explanation import ANOTHER_WAY, ENDLESS, NONE_FOUND, Explanation, NoSteps
+from kvlab.explain.explanation import Explanation
+from kvlab.explain.no_steps import ANOTHER_WAY, ENDLESS, NONE_FOUND, NoSteps
 from kvlab.explain.recording.direct_replay import record_directly
 from kvlab.explain.recording.record import FOR_A_REPORT, Effort, Record
 from kvlab.explain.recording.replay import Replay, Reported, replayed
@@ -42,16 +44,6 @@ class Recorded(NamedTuple):
     record: Record
     replay: Replay | None
     """None if no line of the scenario shows the violation."""
-
-
-class Recording(NamedTuple):
-    """All that a debugger needs of a run."""
-
-    record: Record
-    findings: Findings | None = None
-    """None if no line of the scenario shows the violation."""
-    found: Counterexample | None = None
-    """None unless it fails."""
 
 
 _collections: list[list[Recording]] = []

@@ -10,6 +10,7 @@ from itertools import islice
 from typing import NamedTuple
 
 from kvlab.explain.analysis.failure_facts import Findings
+from kvlab.explain.events.node_state import Position
 from kvlab.explain.explanation import KeyMoment
 from kvlab.explain.recording.steps import StepOrder
 from kvlab.explain.rules import faults, routine_steps
@@ -27,15 +28,6 @@ NARRATION_MIN = 2
 """So many `say` lines, the last ones, go before all else. They say what the run is about."""
 OFFERED_MAX = 60
 """How many statements we take from each rule of the story. That's more than any timeline has room for."""
-
-
-class Position(NamedTuple):
-    """How far a run has come. Many events, such as two kills, can have the same time and order."""
-
-    ms: float
-    order: StepOrder
-    events: int
-    """How many events of the record have happened."""
 
 
 class Entry(NamedTuple):

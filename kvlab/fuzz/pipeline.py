@@ -17,7 +17,7 @@ from msgspec.structs import replace
 
 from kvlab import stages
 from kvlab.explain.analysis.line_ranking import NO_EARLIER_FILE, Earlier
-from kvlab.explain.explanation import NoSteps
+from kvlab.explain.no_steps import NoSteps
 from kvlab.explain.pipeline import counterexample_of, unexplained
 from kvlab.explain.recording.replay import Reported
 from kvlab.fuzz.judge import Judged, Kind, MakeWorld

@@ -14,7 +14,7 @@ from kvlab.course.exercise_interface import Exercise
 from kvlab.course.mydb.task import EARLIER, Task
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
 from kvlab.course.verdict_text import ROWS, Line
-from kvlab.explain.text.report import COLUMNS
+from kvlab.explain.text.rows import COLUMNS
 from kvlab.grade.batch import Graded
 from kvlab.grade.output.anonymize import Anonymizer, name_words
 from kvlab.grade.submissions import Submission

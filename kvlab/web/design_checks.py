@@ -29,7 +29,8 @@ from kvlab.course.runner.part_executor import Activity
 from kvlab.course.runner.project_checker import Grading
 from kvlab.course.runner.reuse_results import still_valid
 from kvlab.course.verdict import Check, CheckOutcome, Checkpoint, Hotspot, PartResults, PieceVerdict
-from kvlab.explain.pipeline import Recording, collecting_recordings
+from kvlab.explain.events.selection import Recording
+from kvlab.explain.pipeline import collecting_recordings
 from kvlab.text.textfile import read_text
 from kvlab.usercode.load_file import PieceError
 from kvlab.web.debugger import check_views

@@ -17,7 +17,8 @@ from kvlab.design.examples import day_text
 from kvlab.design.loader import WARNINGS, declared
 from kvlab.errors import KvlabError
 from kvlab.explain.analysis.classify import crash_of, violation_of
-from kvlab.explain.pipeline import Recording, collecting_recordings, counterexample_of, unexplained
+from kvlab.explain.events.selection import Recording
+from kvlab.explain.pipeline import collecting_recordings, counterexample_of, unexplained
 from kvlab.explain.violation import Crash, Violation
 from kvlab.fuzz.judge import Judged, Kind
 from kvlab.fuzz.pipeline import find_counterexample

@@ -3,7 +3,7 @@
 import pytest
 
 from kvlab.design.loader import declared
-from kvlab.explain.explanation import TOO_COSTLY
+from kvlab.explain.no_steps import TOO_COSTLY
 from kvlab.fuzz.judge import judge
 from kvlab.fuzz.plan import calm_plan
 from kvlab.fuzz.report import counterexample

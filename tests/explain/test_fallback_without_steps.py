@@ -11,8 +11,8 @@ from kvlab.course.exercise_interface import exercise
 from kvlab.course.runner.project_checker import Grading
 from kvlab.course.verdict import CheckOutcome
 from kvlab.course.verdict_text import verdict_lines
-from kvlab.explain import explanation
-from kvlab.explain.explanation import ANOTHER_WAY, LOST_TRACK, SHARED, TOO_COSTLY, Explanation, NoSteps
+from kvlab.explain.explanation import Explanation
+from kvlab.explain.no_steps import ANOTHER_WAY, LOST_TRACK, SHARED, TOO_COSTLY, NoSteps
 from kvlab.explain.pipeline import explain
 from kvlab.explain.recording.replay import Reported
 from kvlab.grade.output.feedback import report

@@ -11,7 +11,8 @@ from msgspec.structs import replace
 from kvlab.cli.fuzz import fuzz_command
 from kvlab.design.loader import declared
 from kvlab.explain.analysis.failure_facts import Findings
-from kvlab.explain.explanation import NONE_FOUND, Explanation, KeyMoment
+from kvlab.explain.explanation import Explanation, KeyMoment
+from kvlab.explain.no_steps import NONE_FOUND
 from kvlab.explain.pipeline import explain, replay_of
 from kvlab.explain.rules.causes import going_back
 from kvlab.explain.rules.faults import restarts

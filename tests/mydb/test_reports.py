@@ -10,8 +10,8 @@ from kvlab.course.verdict import CheckOutcome, PieceVerdict
 from kvlab.course.verdict_text import verdict_lines
 from kvlab.explain import violation as v
 from kvlab.explain.counterexample import NoteKind
+from kvlab.explain.events.event_list import MARKED_MAX
 from kvlab.usercode.load_file import ERROR_MAX
-from kvlab.web.debugger.marked_lines import MARKED_MAX
 from tests.mydb.edits import FAILED_FOR_UNKNOWN, SWALLOWS_ERRORS, edited
 
 pytestmark = pytest.mark.long

@@ -24,7 +24,7 @@ from kvlab.explain import violation as v
 from kvlab.explain.analysis.classify import crash_of, violation_of
 from kvlab.explain.analysis.line_ranking import NO_EARLIER_FILE, Earlier
 from kvlab.explain.counterexample import Counterexample
-from kvlab.explain.explanation import NoSteps
+from kvlab.explain.no_steps import NoSteps
 from kvlab.messages import NodeId
 from kvlab.promises import LINEAR, SAME
 from kvlab.script.commands import At, Check, Command, Delete, Expect, Get, Partition, Put, Wait

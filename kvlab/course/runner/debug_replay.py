@@ -20,7 +20,7 @@ from kvlab.course.runner.node_debugger import NodeDebugger
 from kvlab.errors import KvlabError
 from kvlab.explain import violation as v
 from kvlab.explain.counterexample import Counterexample
-from kvlab.explain.explanation import NONE_FOUND, NoSteps
+from kvlab.explain.no_steps import NONE_FOUND, NoSteps
 from kvlab.explain.pipeline import record_of, without_a_step_budget
 from kvlab.explain.recording.direct_replay import ask_marked_methods
 from kvlab.explain.recording.execution_log import NO_ERRORS

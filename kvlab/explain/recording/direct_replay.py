@@ -15,7 +15,7 @@ from kvlab import stages
 from kvlab.config import ClusterConfig
 from kvlab.errors import KvlabError
 from kvlab.explain import violation as v
-from kvlab.explain.explanation import ANOTHER_WAY, NoSteps
+from kvlab.explain.no_steps import ANOTHER_WAY, NoSteps
 from kvlab.explain.recording.hooks import GUARD_TICK_S, RecordedWorld
 from kvlab.explain.recording.record import FOR_A_REPORT, Effort, EndlessLoop, Record
 from kvlab.explain.recording.relevant_steps import Focus

@@ -23,7 +23,7 @@ from kvlab.design.node_host import AsStage, NodeHost
 from kvlab.design.rpc import NO_REPLY, Calls, Invoke, Invoked, Method
 from kvlab.design.tasks import Tasks
 from kvlab.errors import PeerRefused
-from kvlab.explain.explanation import SHARED
+from kvlab.explain.no_steps import SHARED
 from kvlab.explain.recording.change_detection import GIVEN
 from kvlab.explain.recording.record import Record
 from kvlab.explain.recording.steps import (

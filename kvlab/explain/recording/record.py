@@ -18,7 +18,7 @@ from types import CodeType, FrameType
 from typing import Any, NamedTuple
 
 from kvlab.design.node import Node
-from kvlab.explain.explanation import LOST_TRACK, TOO_COSTLY, NoSteps
+from kvlab.explain.no_steps import LOST_TRACK, TOO_COSTLY, NoSteps
 from kvlab.explain.recording.change_detection import NodeWatch
 from kvlab.explain.recording.execution_log import ExecutionLog
 from kvlab.explain.recording.relevant_steps import Focus

@@ -17,7 +17,7 @@ from kvlab.check.history import Operation
 from kvlab.config import ClusterConfig
 from kvlab.errors import KvlabError
 from kvlab.explain.analysis.contradiction import key_in_question, wrong_operation
-from kvlab.explain.explanation import ANOTHER_WAY, ENDLESS, NONE_FOUND, TOO_COSTLY, NoSteps
+from kvlab.explain.no_steps import ANOTHER_WAY, ENDLESS, NONE_FOUND, TOO_COSTLY, NoSteps
 from kvlab.explain.recording.hooks import RecordedWorld
 from kvlab.explain.recording.record import FOR_A_REPORT, Effort, Record
 from kvlab.explain.recording.relevant_steps import Focus, Save

@@ -8,9 +8,9 @@ from typing import NamedTuple
 from kvlab.check.history import Operation
 from kvlab.explain.analysis.contradiction import node_of
 from kvlab.explain.analysis.failure_facts import Findings
+from kvlab.explain.events.node_state import Position
 from kvlab.explain.recording.steps import StepOrder, StepPhase
 from kvlab.explain.text.client_names import CUSTOMER
-from kvlab.explain.timeline import Position
 from kvlab.facts.message_labels import shown, values_shown
 from kvlab.game.view_model import Customer, Errand
 

@@ -15,7 +15,7 @@ from kvlab.errors import UserError
 from kvlab.explain.analysis.classify import crash_of, violation_of
 from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.counterexample import Counterexample
-from kvlab.explain.explanation import ANOTHER_WAY, NONE_FOUND, TOO_COSTLY, NoSteps
+from kvlab.explain.no_steps import ANOTHER_WAY, NONE_FOUND, TOO_COSTLY, NoSteps
 from kvlab.explain.pipeline import Recorded, explained, name_clients, record_of, replay_of
 from kvlab.explain.recording.record import FOR_A_REPORT, Effort
 from kvlab.explain.recording.replay import Replay

@@ -9,12 +9,12 @@ from msgspec.structs import replace
 
 from kvlab.explain.analysis.describe_faults import Harm
 from kvlab.explain.analysis.failure_facts import Findings, Variables
+from kvlab.explain.events.event import siblings_in
+from kvlab.explain.events.node_state import Position
 from kvlab.explain.recording.record import Record
 from kvlab.explain.recording.steps import LABEL, Transit, Variable
-from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, contains, entry_for
+from kvlab.explain.recording.value_snapshots import MISSING, contains, entry_for
 from kvlab.explain.text.words import ROOM, arguments, name_of, short
-from kvlab.explain.timeline import Position
-from kvlab.facts.message_labels import shown
 from kvlab.game import view_model
 from kvlab.game.level import Level
 from kvlab.game.node_variables import ADDED_MAX, in_python, in_words, part_for, with_short_times
@@ -134,17 +134,6 @@ def _label(variable: Variable) -> str:
 
 def _counted(keys: list[str]) -> str:
     return "1 key" if len(keys) == 1 else f"{len(keys)} keys"
-
-
-def siblings_in(row: object) -> tuple[str, ...]:
-    """Return the siblings in a row of a store."""
-    if row is MISSING or row is UNSEEN:
-        return () if row is MISSING else ("?",)
-    parts = row if isinstance(row, tuple) else (row,)
-    return tuple(
-        shown(part.encode(errors="surrogateescape")) if isinstance(part, str) else short(part)
-        for part in parts
-    )
 
 
 def _is_in_flight(transit: Transit, position: Position) -> bool:

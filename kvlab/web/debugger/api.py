@@ -11,7 +11,7 @@ import msgspec
 from kvlab.check.history import Operation
 from kvlab.course.verdict import Key
 from kvlab.errors import KvlabError, Outcome, UserError
-from kvlab.explain.pipeline import Recording
+from kvlab.explain.events.selection import Recording
 from kvlab.game.own_code.check_playback import saved_as
 from kvlab.game.own_code.recorded_run import (
     FOR_THE_BROWSER,

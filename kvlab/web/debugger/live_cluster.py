@@ -14,7 +14,7 @@ from kvlab.config import ClusterConfig
 from kvlab.copies import Key
 from kvlab.errors import KvlabError, UserError
 from kvlab.explain.analysis.classify import crash_of
-from kvlab.explain.pipeline import Recording
+from kvlab.explain.events.selection import Recording
 from kvlab.explain.recording.hooks import RecordedWorld
 from kvlab.explain.recording.record import Effort, Record
 from kvlab.explain.recording.relevant_steps import Focus

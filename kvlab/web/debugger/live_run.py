@@ -16,7 +16,8 @@ from kvlab.course.projects.run_checks import cluster_of
 from kvlab.course.verdict import Key
 from kvlab.design.loader import WARNINGS, declared
 from kvlab.errors import Outcome, listed
-from kvlab.explain.pipeline import Recording, collecting_recordings, counterexample_of, without_a_step_budget
+from kvlab.explain.events.selection import Recording
+from kvlab.explain.pipeline import collecting_recordings, counterexample_of, without_a_step_budget
 from kvlab.explain.text.words import short, spelled
 from kvlab.explain.violation import Crash
 from kvlab.lab.defaults import DEFAULT_KEY

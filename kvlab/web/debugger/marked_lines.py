@@ -7,15 +7,14 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 
 from kvlab.explain.counterexample import Counterexample
+from kvlab.explain.events.event_list import MARKED_MAX
+from kvlab.explain.events.run_index import RunIndex
 from kvlab.explain.recording.source_index import Function
 from kvlab.explain.recording.steps import Call, Execution
 from kvlab.game.own_code.debugger.line_values import ROOM, CallValues
-from kvlab.game.own_code.debugger.run_index import RunIndex
 from kvlab.web.debugger.schema import MarkedLine
 from kvlab.web.debugger.sequence_diagram import time_text
 
-MARKED_MAX = 8
-"""How many of the report's lines the editor marks."""
 EARLIER_MAX = 3
 """For how many earlier requests a marked line shows its result."""
 _JUMPS = (ast.Return, ast.Break, ast.Continue)

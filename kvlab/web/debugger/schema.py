@@ -2,36 +2,12 @@
 
 from __future__ import annotations
 
-from enum import StrEnum
-
 import msgspec
 
 from kvlab.course.verdict import Measurement
+from kvlab.explain.events.event import EventKind, Receiver
 from kvlab.game.view_model import LineValues, ServerVariables
 from kvlab.world.print_capture import Prints
-
-
-class RowKind(StrEnum):
-    REQUEST = "request"  # from a client to `node`
-    REPLY = "reply"  # from `node` to a client
-    MESSAGE = "message"  # from `node` to the `ends`
-    ANSWER = "answer"  # the same, for an answer that is lost, late or an error
-    WORK = "work"  # of `node`, without a message
-    FAULT = "fault"
-    GAP = "gap"  # what the diagram leaves out
-    VERDICT = "verdict"  # a crash, or the check's look at the servers
-
-
-class Fate(StrEnum):
-    ARRIVES = "arrives"
-    LATE = "late"
-    LOST = "lost"
-    IN_FLIGHT = "in flight"  # when the run ends
-
-
-class Receiver(msgspec.Struct, frozen=True):
-    node: str
-    fate: Fate = Fate.ARRIVES
 
 
 class Cell(msgspec.Struct, frozen=True):
@@ -44,7 +20,7 @@ class Cell(msgspec.Struct, frozen=True):
 
 
 class Row(msgspec.Struct, frozen=True, kw_only=True):
-    kind: RowKind
+    kind: EventKind
     label: str
     sentence: str
     """All that the row shows, in words."""

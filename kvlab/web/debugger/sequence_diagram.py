@@ -1,69 +1,19 @@
-"""Put a run's events into the rows of a sequence diagram.
-
-Invariant: the rows are in the order of the run. Events share a row only if nothing shown lies between them.
-"""
+"""Put a run's events into the rows of a sequence diagram."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 
+from kvlab.explain.events.event import GONE, NO_COPY, Copy, Event, sentence_of
+from kvlab.explain.events.run_index import Stop
 from kvlab.explain.recording.record import Record
 from kvlab.explain.text import times
 from kvlab.game.own_code.server_cards import ENDED, troubles_at
 from kvlab.text.cells import without_controls
-from kvlab.web.debugger.diagram_events import Copy, Event, sentence_of
-from kvlab.web.debugger.schema import Cell, Diagram, Row, RowKind
-from kvlab.web.debugger.server_state import GONE, NO_COPY
-from kvlab.web.debugger.stepping import Stop
+from kvlab.web.debugger.schema import Cell, Diagram, Row
 
 ALL_NODES_UP_TO = 5
 """Of a larger cluster, a diagram has only the nodes that take part."""
-
-
-def rows_of(events: Iterable[Event]) -> list[Event]:
-    """Return one event for each row. It has taken the ends and the copies of the others."""
-    rows: list[Event] = []
-    for event in sorted(events, key=lambda event: event.stop.order):
-        if rows and _belongs_to(event, rows[-1]):
-            _join(rows[-1], event)
-        elif not event.is_optional:
-            rows.append(event)
-    return rows
-
-
-def _belongs_to(event: Event, row: Event) -> bool:
-    if event.kind is RowKind.WORK:
-        return _follows_at_once(event, row) and not _changes_again(event, row)
-    return event.group is not None and (event.kind, event.group) == (row.kind, row.group)
-
-
-def _follows_at_once(work: Event, row: Event) -> bool:
-    """Return whether a node does this right after the row's request, message, answer or restart."""
-    if work.stop.place.moment.position.ms != row.stop.place.moment.position.ms:
-        return False
-    match row.kind:
-        case RowKind.FAULT:
-            return work.is_a_start
-        case RowKind.ANSWER:
-            return work.node == row.receivers[0].node
-        case RowKind.REQUEST | RowKind.MESSAGE:
-            return work.node == row.node
-    return work.group is row.group
-
-
-def _changes_again(event: Event, row: Event) -> bool:
-    """A row has only one box for each copy."""
-    changed = {(copy.node, copy.key) for copy in row.copies if copy.is_change}
-    return any((copy.node, copy.key) in changed for copy in event.copies)
-
-
-def _join(row: Event, event: Event) -> None:
-    if event.kind is RowKind.FAULT:
-        row.label, row.stop = f"{row.label}. {event.label}", event.stop
-    row.receivers += [
-        end for end in event.receivers if all(end.node != other.node for other in row.receivers)
-    ]
-    row.copies = [*{(copy.node, copy.key): copy for copy in (*row.copies, *event.copies)}.values()]
 
 
 def diagram_of(rows: Sequence[Event], key: str, record: Record, step_of: Mapping[Stop, int]) -> Diagram:

@@ -2,23 +2,15 @@
 
 from __future__ import annotations
 
+from kvlab.explain.events.event import copy_text
+from kvlab.explain.events.node_state import NodeState
+from kvlab.explain.events.run_index import Place
 from kvlab.explain.recording.record import Record
 from kvlab.explain.recording.steps import LABEL, Variable
 from kvlab.explain.recording.value_snapshots import MISSING
-from kvlab.explain.text.words import short
-from kvlab.game.own_code.debugger.run_index import Place
-from kvlab.game.own_code.node_state import NodeState
-from kvlab.game.own_code.server_cards import siblings_in, troubles_at
+from kvlab.game.own_code.server_cards import troubles_at
 from kvlab.text.cells import without_controls
 from kvlab.web.debugger.schema import Server
-
-NO_COPY, GONE = "no copy", "gone"
-
-
-def copy_text(row: object) -> str:
-    """Write a row of `store`. Each sibling gets a line."""
-    siblings = (repr(one) if one in (NO_COPY, GONE) else one for one in siblings_in(row))
-    return "\n".join(siblings) or (NO_COPY if row is MISSING else short(row))
 
 
 def servers_at(record: Record, state: NodeState, place: Place, key: str) -> tuple[Server, ...]:

@@ -7,28 +7,26 @@ from collections.abc import Iterator
 
 from msgspec.structs import replace
 
+from kvlab.explain.events.event import EventKind, sentence_of
+from kvlab.explain.events.event_list import MARKED_MAX, EventList
+from kvlab.explain.events.node_state import NodeState
+from kvlab.explain.events.run_index import Phase, RunIndex, Stop
+from kvlab.explain.events.selection import Recording, key_of
 from kvlab.explain.excerpt import all_client_names, client_names
-from kvlab.explain.pipeline import Recording
 from kvlab.explain.recording.steps import Call, Execution
 from kvlab.explain.text.executions import ExecutionWords
 from kvlab.game.own_code.debugger.line_values import ROOM, CallValues, one_pass
 from kvlab.game.own_code.debugger.menus import Choices, Menus
-from kvlab.game.own_code.debugger.run_index import RunIndex
 from kvlab.game.own_code.debugger.value_repr import CHARACTERS_MAX, full_text
 from kvlab.game.own_code.debugger.variables import VariableLists
-from kvlab.game.own_code.node_state import NodeState
 from kvlab.game.own_code.recorded_run import FOR_THE_DEBUGGER
 from kvlab.game.view_model import LineValues, Menu, ServerVariables, VariableGroup
 from kvlab.text.cells import without_controls
-from kvlab.web.debugger.diagram_events import RunEvents, sentence_of
-from kvlab.web.debugger.event_selection import Selection, key_of
-from kvlab.web.debugger.fault_events import fault_events
-from kvlab.web.debugger.last_event import last_event
-from kvlab.web.debugger.marked_lines import MARKED_MAX, MarkedLines, constants_of
-from kvlab.web.debugger.schema import Frame, Method, RowKind, RunView
-from kvlab.web.debugger.sequence_diagram import diagram_of, rows_of, time_text
+from kvlab.web.debugger.marked_lines import MarkedLines, constants_of
+from kvlab.web.debugger.schema import Frame, Method, RunView
+from kvlab.web.debugger.sequence_diagram import diagram_of, time_text
 from kvlab.web.debugger.server_state import servers_at
-from kvlab.web.debugger.stepping import Phase, Stop, stops_of
+from kvlab.web.debugger.stepping import stops_of
 
 PARTIAL = "kvlab hasn't recorded all of this run, so some steps have no lines or boxes."
 
@@ -53,14 +51,10 @@ class DebugSession:
 
     def _arrange(self, entered: Call | None) -> None:
         """Choose the rows and the stops. The reader may have `entered` a call that would have none."""
-        lines = [*self._marked, *(entered.executions[:1] if entered else ())]
-        selection = Selection(self.recording, self._key, lines, shows_all=self._is_live)
-        run_events = RunEvents(selection, self._index, self._state, self._clients)
-        events = [*run_events, *fault_events(selection, self._index, self._state)]
-        events += last_event(self.recording, selection, self._index, self._state)
-        stops = {*(event.stop for event in events), *(copy.stop for event in events for copy in event.copies)}
-        self._rows, self._lacks_lines = rows_of(events), run_events.lacks_lines
-        self._stops = stops_of(self._index, stops, run_events.steps, lines)
+        lines = entered.executions[:1] if entered else []
+        run = EventList(self.recording, self._index, self._state, lines, self._key if self._is_live else None)
+        self._rows, self._lacks_lines = run.events, run.lacks_lines
+        self._stops = stops_of(self._index, run.stops, run.steps, [*self._marked, *lines])
         self._step_of = {stop: step for step, stop in enumerate(self._stops)}
         ends = [*enumerate(self._stops)][::-1]
         self._step_after = {stop.place.execution: step for step, stop in ends if stop.phase is Phase.END}
@@ -102,8 +96,8 @@ class DebugSession:
     def _first_step(self) -> int:
         if self._marked:
             return self._step_after[self._marked[0]]
-        rows = [row for row in self._rows if row.kind is not RowKind.GAP]
-        if rows and rows[-1].kind is RowKind.REPLY:
+        rows = [row for row in self._rows if row.kind is not EventKind.GAP]
+        if rows and rows[-1].kind is EventKind.REPLY:
             return self._step_of[rows[-1].stop]
         is_news = self._is_live and rows  # then the very last stop is only the present
         return len(self._stops) - (2 if is_news else 1)

@@ -9,8 +9,8 @@ from msgspec.structs import replace
 
 from kvlab.errors import UserError
 from kvlab.explain.counterexample import Counterexample
-from kvlab.explain.explanation import NoSteps
-from kvlab.explain.pipeline import Recording
+from kvlab.explain.events.selection import Recording
+from kvlab.explain.no_steps import NoSteps
 from kvlab.game.own_code.recorded_run import RecordedRun, Result
 from kvlab.web.debugger.failure_summary import summary_of
 from kvlab.web.debugger.schema import RunView

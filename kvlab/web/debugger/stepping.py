@@ -6,43 +6,12 @@ Like "step over" in a debugger, it passes a helper in one stop, unless a line in
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator
-from enum import Enum, auto
-from typing import NamedTuple
 
+from kvlab.explain.events.run_index import Phase, RunIndex, Stop
 from kvlab.explain.recording.steps import Call, Execution, NodeStep
-from kvlab.game.own_code.debugger.run_index import Order, Place, RunIndex
 
 LINES_MAX = 24
 """For one call in one step: the first and the last half of these. A loop can have thousands."""
-
-
-class Phase(Enum):
-    ENTRY = auto()  # the call of the place's execution begins
-    START = auto()  # that statement has begun, and waits for a helper or an answer
-    END = auto()
-
-
-class Stop(NamedTuple):
-    place: Place
-    phase: Phase = Phase.END
-
-    @property
-    def order(self) -> Order:
-        return self.place.order
-
-    def is_like(self, other: Stop) -> bool:
-        """Compare with a stop of another record of the run. That one may have more executions."""
-        return _identity(self) == _identity(other)
-
-
-def _identity(stop: Stop) -> tuple[object, ...]:
-    execution = stop.place.execution
-    return (
-        stop.phase,
-        stop.order.step,
-        stop.order.events,
-        execution and (execution.statement.line, execution.place),
-    )
 
 
 def stops_of(

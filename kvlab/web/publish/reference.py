@@ -32,6 +32,7 @@ from kvlab.explain import excerpt
 from kvlab.explain.analysis import line_ranking
 from kvlab.explain.recording import record, value_snapshots
 from kvlab.explain.text import report
+from kvlab.explain.text.rows import COLUMNS
 from kvlab.game.own_code import recorded_run
 from kvlab.game.own_code.debugger import value_repr
 from kvlab.grade.uploads import archives
@@ -394,7 +395,7 @@ def report_limits() -> Iterator[str]:
     yield limits_table(
         (
             "size of a report, without prints",
-            f"{report.COLUMNS} columns, {report.ROWS} rows",
+            f"{COLUMNS} columns, {report.ROWS} rows",
             "some lines and events are left out. `--all` shows them",
         ),
         ("lines of your code, with `--all`", str(line_ranking.LINES_MAX), "other lines are left out"),

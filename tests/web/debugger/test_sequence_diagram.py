@@ -4,7 +4,7 @@ import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
-from kvlab.web.debugger.event_selection import MESSAGES_MAX, REQUESTS_MAX
+from kvlab.explain.events.selection import MESSAGES_MAX, REQUESTS_MAX
 from tests.web.debugger.runs import Run, cells, copies, fates
 
 SENDS = {"await self.each(self.peers, self.keep, key, value)": "self.send('n2', self.keep, key, value)"}

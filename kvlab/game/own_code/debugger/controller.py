@@ -13,6 +13,8 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from kvlab.explain.events.node_state import NodeState
+from kvlab.explain.events.run_index import Place, RunIndex, origin_of
 from kvlab.explain.excerpt import all_client_names
 from kvlab.explain.recording.steps import Call, Execution
 from kvlab.explain.text.executions import ExecutionWords
@@ -22,9 +24,7 @@ from kvlab.game.own_code.client_history import Customers
 from kvlab.game.own_code.debugger.line_values import ROOM, CallValues
 from kvlab.game.own_code.debugger.main_events import main_events
 from kvlab.game.own_code.debugger.menus import Choices, Menus
-from kvlab.game.own_code.debugger.run_index import Place, RunIndex, origin_of
 from kvlab.game.own_code.debugger.variables import VariableLists
-from kvlab.game.own_code.node_state import NodeState
 from kvlab.game.own_code.recorded_run import RecordedRun, Result
 from kvlab.game.own_code.server_cards import Cards
 from kvlab.game.view_model import Code, Debugging, Offer, Picture, Ran, View

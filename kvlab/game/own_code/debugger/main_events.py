@@ -8,11 +8,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from kvlab.explain.events.node_state import Position
+from kvlab.explain.events.run_index import Place, RunIndex
 from kvlab.explain.recording.steps import NodeStep, StepOrder, StepPhase
 from kvlab.explain.rules import outcome
-from kvlab.explain.timeline import Entry, Position, end_of, start_of, timeline_of
+from kvlab.explain.timeline import Entry, end_of, start_of, timeline_of
 from kvlab.explain.violation import Crash
-from kvlab.game.own_code.debugger.run_index import Place, RunIndex
 from kvlab.game.own_code.recorded_run import RecordedRun
 from kvlab.text.cells import without_controls
 

@@ -7,12 +7,12 @@ from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from typing import NamedTuple, TypeAlias
 
+from kvlab.explain.events.run_index import Place, RunIndex, origin_of
 from kvlab.explain.recording.execution_log import ExecutionLog
 from kvlab.explain.recording.source_index import Function
 from kvlab.explain.recording.steps import Call, CallEnd, Execution
 from kvlab.explain.recording.value_snapshots import contains
 from kvlab.explain.text.words import ROOM, short
-from kvlab.game.own_code.debugger.run_index import Place, RunIndex, origin_of
 from kvlab.game.view_model import Menu, Offer
 from kvlab.text.cells import without_controls
 

@@ -9,15 +9,15 @@ from itertools import islice
 from typing import Any
 
 from kvlab.explain.analysis.failure_facts import Variables
+from kvlab.explain.events.node_state import NodeState
+from kvlab.explain.events.run_index import Place
 from kvlab.explain.recording import value_snapshots
 from kvlab.explain.recording.record import Record
 from kvlab.explain.recording.steps import LOG, Assignment, Variable
 from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, Field, changed_part, leaves
 from kvlab.explain.text.words import name_of, short
 from kvlab.game.own_code.debugger.line_values import locals_after
-from kvlab.game.own_code.debugger.run_index import Place
 from kvlab.game.own_code.debugger.value_repr import full_text
-from kvlab.game.own_code.node_state import NodeState
 from kvlab.game.view_model import ServerVariables, VariableGroup
 from kvlab.text.cells import without_controls
 from kvlab.trace.events import NodeLeft

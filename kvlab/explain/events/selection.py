@@ -6,10 +6,13 @@ from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, field
+from typing import NamedTuple
 
 from kvlab.design.disk.serialize import text_of
 from kvlab.explain import violation as v
-from kvlab.explain.pipeline import Recording
+from kvlab.explain.analysis.failure_facts import Findings
+from kvlab.explain.counterexample import Counterexample
+from kvlab.explain.events.node_state import Position
 from kvlab.explain.recording.record import Record
 from kvlab.explain.recording.steps import (
     LABEL,
@@ -22,7 +25,6 @@ from kvlab.explain.recording.steps import (
 )
 from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, contains
 from kvlab.explain.text.words import short
-from kvlab.explain.timeline import Position
 from kvlab.facts import message_labels
 from kvlab.trace import events
 
@@ -32,6 +34,16 @@ MESSAGES_MAX = 5
 """For each request: the first broadcasts, besides those that change a copy or run a marked line."""
 BACKGROUND_CHANGES_MAX, BACKGROUND_LOSSES_MAX = 12, 2
 """The last changes of a copy, and the last lost messages with the key, that belong to no shown request."""
+
+
+class Recording(NamedTuple):
+    """All that a debugger needs of a run."""
+
+    record: Record
+    findings: Findings | None = None
+    """None if no line of the scenario shows the violation."""
+    found: Counterexample | None = None
+    """None unless it fails."""
 
 
 @dataclass(eq=False)

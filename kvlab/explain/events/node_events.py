@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections import defaultdict
-from collections.abc import Hashable, Iterator, Mapping
-from dataclasses import dataclass, field
+from collections.abc import Iterator, Mapping
 from itertools import groupby
-from typing import NamedTuple
 
 from kvlab.errors import ValueDiffers, listed
+from kvlab.explain.events.event import NO_COPY, Copy, Event, EventKind, Fate, Receiver, copy_text
+from kvlab.explain.events.node_state import NodeState
+from kvlab.explain.events.run_index import Phase, RunIndex, Stop
+from kvlab.explain.events.selection import Request, Selection
 from kvlab.explain.recording.steps import (
     LABEL,
     Assignment,
@@ -24,14 +26,8 @@ from kvlab.explain.text import times
 from kvlab.explain.text.client_names import CUSTOMER
 from kvlab.explain.text.executions import AGE_SHOWN_FROM_MS
 from kvlab.explain.text.words import ROOM, arguments, short, spelled
-from kvlab.game.own_code.debugger.run_index import RunIndex
-from kvlab.game.own_code.node_state import NodeState
 from kvlab.text.cells import without_controls
 from kvlab.trace.events import OpEnded
-from kvlab.web.debugger.event_selection import Request, Selection
-from kvlab.web.debugger.schema import Fate, Receiver, RowKind
-from kvlab.web.debugger.server_state import NO_COPY, copy_text
-from kvlab.web.debugger.stepping import Phase, Stop
 
 TOLD_MAX = 2
 """Of more requests in a row that the diagram leaves out, it only gives the number."""
@@ -40,33 +36,7 @@ _TO_THE_DEAD = ("receiver down", "no connection")
 VERBS = {"get": "reads", "put": "writes", "delete": "deletes"}
 
 
-class Copy(NamedTuple):
-    """What a node has at one stop. The `key` is one of `store`, or else the name of an attribute."""
-
-    node: str
-    key: str
-    text: str
-    is_change: bool
-    stop: Stop
-
-
-@dataclass(eq=False)
-class Event:
-    kind: RowKind
-    stop: Stop
-    label: str
-    node: str = ""
-    receivers: list[Receiver] = field(default_factory=list)
-    copies: list[Copy] = field(default_factory=list)
-    group: Hashable = None
-    """Events of one group share a row, if no other event comes between them."""
-    is_wrong: bool = False
-    is_a_start: bool = False
-    is_optional: bool = False
-    """It gets no row of its own."""
-
-
-class RunEvents:
+class NodeEvents:
     """`clients` are by operation."""
 
     def __init__(
@@ -121,14 +91,16 @@ class RunEvents:
             requests = [] if is_shown else [*group]
             if len(requests) > TOLD_MAX:
                 yield Event(
-                    RowKind.GAP, Stop(self._index.at(requests[0].start)), f"{len(requests):,} other requests"
+                    EventKind.GAP,
+                    Stop(self._index.at(requests[0].start)),
+                    f"{len(requests):,} other requests",
                 )
                 continue
             for request in requests:
                 asking = self._asking(request, with_key=self._names_keys or request.key != self._shown.key)
                 outcome = f", and {_result(request.ended)}" if request.ended else ""
                 label = f"{asking} at {request.started.node}{outcome}"
-                yield Event(RowKind.GAP, Stop(self._index.at(request.start)), label)
+                yield Event(EventKind.GAP, Stop(self._index.at(request.start)), label)
 
     def _of_a_request(self, request: Request) -> Iterator[Event]:
         started, ended, steps = request.started, request.ended, request.steps
@@ -138,14 +110,14 @@ class RunEvents:
         stop = Stop(self._index.at(request.start)._replace(execution=first), Phase.ENTRY)
         found = self._looked_at(steps[0], request.key, stop) if steps and request.is_a_read else []
         self.steps.update(step for step in steps if step.index <= self._shown.last_step)
-        yield Event(RowKind.REQUEST, stop, label, started.node, copies=found, group=request)
+        yield Event(EventKind.REQUEST, stop, label, started.node, copies=found, group=request)
         if ended is None or request.end is None or request.end.order.step > self._shown.last_step:
             return
         label = f"{client} {_result(ended)}"
         last = first.call.executions[-1] if first else None
         last = last if last and last.end_step is steps[-1] and last.raised is MISSING else None
         stop = Stop(self._index.at(request.end)._replace(execution=last))
-        yield Event(RowKind.REPLY, stop, label, ended.node, is_wrong=request is self._shown.wrong)
+        yield Event(EventKind.REPLY, stop, label, ended.node, is_wrong=request is self._shown.wrong)
 
     # -- messages ----------------------------------------------------------------------------------
 
@@ -160,7 +132,7 @@ class RunEvents:
         self.steps.add(step)
         label = message.method + (arguments(message.data, ROOM) if type(message.data) is tuple else "")
         return Event(
-            RowKind.MESSAGE,
+            EventKind.MESSAGE,
             stop,
             label,
             step.node,
@@ -172,7 +144,7 @@ class RunEvents:
         for calls in filter(None, self._shown.left_out.values()):
             methods = listed(dict.fromkeys(call.method for call in calls))
             stop = Stop(self._index.at(self._state.position_of(calls[0].step)))
-            yield Event(RowKind.GAP, stop, f"More messages of this request: {methods}")
+            yield Event(EventKind.GAP, stop, f"More messages of this request: {methods}")
 
     def _fate(self, transit: Transit) -> Fate:
         end_ms = self._shown.record.until_ms
@@ -200,7 +172,7 @@ class RunEvents:
             label += f", after {times.spoken(age_ms)}"
         receivers = [Receiver(step.node)]
         group = step if step.is_repeat else self._shown.broadcasts.get(message, message)
-        return Event(RowKind.MESSAGE, stop, label, message.step.node, receivers, group=group)
+        return Event(EventKind.MESSAGE, stop, label, message.step.node, receivers, group=group)
 
     def _troubled_answers(self) -> Iterator[Event]:
         """An answer that arrives in time needs no row: the caller's line shows it."""
@@ -219,7 +191,7 @@ class RunEvents:
                     [Receiver(question.step.node, fate)],
                 )
                 label = f"{answer.method} {verb} {short(answer.data)}"
-                yield Event(RowKind.ANSWER, stop, label, answer.step.node, receivers)
+                yield Event(EventKind.ANSWER, stop, label, answer.step.node, receivers)
                 yield from self._late_arrival(answer, question) if fate is Fate.LATE else ()
 
     def _late_arrival(self, answer: CallMessage, question: CallMessage) -> Iterator[Event]:
@@ -230,7 +202,7 @@ class RunEvents:
         if caller is not None and step is not None and step.index <= self._shown.last_step:
             stop = Stop(self._index.before_step(step)._replace(execution=caller), Phase.START)
             label = f"the answer of {answer.method} arrives"
-            yield Event(RowKind.ANSWER, stop, label, answer.step.node, [Receiver(step.node)])
+            yield Event(EventKind.ANSWER, stop, label, answer.step.node, [Receiver(step.node)])
 
     def _arrival_ms(self, answer: CallMessage) -> float:
         arrivals = (ms for transit in self._shown.transits.get(answer, ()) for ms in transit.arrivals_ms)
@@ -288,7 +260,7 @@ class RunEvents:
             label = f"{step.node}, in the background: {method}"
         else:
             label = f"{step.node} goes on with {method}"
-        return Event(RowKind.WORK, stop, label, step.node, group=step, is_a_start=step.is_start)
+        return Event(EventKind.WORK, stop, label, step.node, group=step, is_a_start=step.is_start)
 
     def _looked_at(self, step: NodeStep, key: str, stop: Stop) -> list[Copy]:
         """Return the copy that a node has when this step begins, if the step uses what the node has saved."""
@@ -325,20 +297,3 @@ def _age_ms(step: NodeStep) -> float:
 def _is_a_loop(execution: Execution) -> bool:
     """A background loop is one call, with many turns. That one of them is shown says nothing of another."""
     return execution.step.kind is StepKind.BACKGROUND and not execution.step.sent
-
-
-def sentence_of(event: Event) -> str:
-    """Say all that the row of this event shows."""
-    fates = {Fate.ARRIVES: "", Fate.IN_FLIGHT: " (still on its way at the end)"}
-    receivers = (
-        listed(end.node + fates.get(end.fate, f" ({end.fate})") for end in event.receivers)
-        if event.receivers
-        else ""
-    )
-    sentence = {
-        RowKind.REQUEST: f"{event.label} at {event.node}",
-        RowKind.REPLY: f"{event.label} from {event.node}",
-        RowKind.MESSAGE: f"{event.node} to {receivers or 'no server'}: {event.label}",
-        RowKind.ANSWER: f"{event.node} to {receivers}: {event.label}",
-    }.get(event.kind, event.label)
-    return sentence.removesuffix(".") + "."

@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
 from collections import defaultdict
+from enum import Enum, auto
 from itertools import accumulate
 from typing import NamedTuple
 
 from kvlab.explain.counterexample import Counterexample, ShownCall, ShownLine
+from kvlab.explain.events.node_state import Moment, NodeState, Position
 from kvlab.explain.recording.record import Record
 from kvlab.explain.recording.source_index import Function
 from kvlab.explain.recording.steps import Call, Execution, NodeStep, StepOrder
 from kvlab.explain.text.executions import ExecutionWords
-from kvlab.explain.timeline import Position
-from kvlab.game.own_code.node_state import Moment, NodeState
 
 TURNS_COMPARED = 200
 """Among how many turns of a loop, the last ones, we look for the one that the report shows."""
@@ -35,6 +35,35 @@ class Place(NamedTuple):
     """The statement that has just run. None: an event that runs no line, such as a kill."""
     text: str = ""
     """The sentence of an event."""
+
+
+class Phase(Enum):
+    ENTRY = auto()  # the call of the place's execution begins
+    START = auto()  # that statement has begun, and waits for a helper or an answer
+    END = auto()
+
+
+class Stop(NamedTuple):
+    place: Place
+    phase: Phase = Phase.END
+
+    @property
+    def order(self) -> Order:
+        return self.place.order
+
+    def is_like(self, other: Stop) -> bool:
+        """Compare with a stop of another record of the run. That one may have more executions."""
+        return _identity(self) == _identity(other)
+
+
+def _identity(stop: Stop) -> tuple[object, ...]:
+    execution = stop.place.execution
+    return (
+        stop.phase,
+        stop.order.step,
+        stop.order.events,
+        execution and (execution.statement.line, execution.place),
+    )
 
 
 class RunIndex:

@@ -9,17 +9,14 @@ from typing import NamedTuple
 
 from kvlab.errors import listed
 from kvlab.explain.analysis.describe_faults import OF_A_NODE, Harm, fault_spans
+from kvlab.explain.events.event import Event, EventKind
+from kvlab.explain.events.node_state import NodeState, Position
+from kvlab.explain.events.run_index import RunIndex, Stop
+from kvlab.explain.events.selection import Selection, positions_in
 from kvlab.explain.recording.steps import CLOCK, StepKind
 from kvlab.explain.rules.faults import with_which_disk
 from kvlab.explain.text import times
-from kvlab.explain.timeline import Position
-from kvlab.game.own_code.debugger.run_index import RunIndex
-from kvlab.game.own_code.node_state import NodeState
 from kvlab.trace import events
-from kvlab.web.debugger.diagram_events import Event
-from kvlab.web.debugger.event_selection import Selection, positions_in
-from kvlab.web.debugger.schema import RowKind
-from kvlab.web.debugger.stepping import Stop
 
 FAULTS_MAX, LINK_FAULTS_MAX = 24, 2
 """The last ones of each kind."""
@@ -38,7 +35,7 @@ def fault_events(selection: Selection, index: RunIndex, state: NodeState) -> Ite
     faults = [*_of_servers(selection, index), *_wrong_clocks(selection, index, state)]
     faults.sort(key=lambda event: event.stop.order)
     if not selection.shows_all and (older := faults[:-FAULTS_MAX]):
-        yield Event(RowKind.GAP, older[-1].stop, f"{len(older)} earlier faults")
+        yield Event(EventKind.GAP, older[-1].stop, f"{len(older)} earlier faults")
         faults = faults[-FAULTS_MAX:]
     yield from faults
     yield from [*_of_links(selection, index, state)][-LINK_FAULTS_MAX:]
@@ -52,7 +49,7 @@ def _of_servers(selection: Selection, index: RunIndex) -> Iterator[Event]:
         label = f"{nodes} {last.of_several if others else last.words}" if last.node else last.words
         node = "" if others else last.node
         yield Event(
-            RowKind.FAULT,
+            EventKind.FAULT,
             Stop(index.at(last.position)),
             label,
             node,
@@ -100,7 +97,7 @@ def _wrong_clocks(selection: Selection, index: RunIndex, state: NodeState) -> It
             step, way = change.step, "ahead" if change.new > 0 else "behind"
             wrong_by = f"{times.spoken(abs(change.new))} {way}" if change.new else "right"
             stop = Stop(index.at(state.position_of(step)))
-            yield Event(RowKind.FAULT, stop, f"{step.node}'s clock is {wrong_by}", step.node, group=step.ms)
+            yield Event(EventKind.FAULT, stop, f"{step.node}'s clock is {wrong_by}", step.node, group=step.ms)
 
 
 def _of_links(selection: Selection, index: RunIndex, state: NodeState) -> Iterator[Event]:
@@ -111,4 +108,4 @@ def _of_links(selection: Selection, index: RunIndex, state: NodeState) -> Iterat
         is_drawn = any((message.question or message) in shown for message in hit)
         if fault.plural not in _HAVE_AN_EVENT and len(hit) > 1 and not is_drawn:
             place = index.before_step(min((message.step for message in hit), key=lambda step: step.index))
-            yield Event(RowKind.FAULT, Stop(place), fault.text.removesuffix("."))
+            yield Event(EventKind.FAULT, Stop(place), fault.text.removesuffix("."))

@@ -1,0 +1,9 @@
+"""The one list of a run's events. A report, `--json` and both debuggers only lay it out.
+
+event_list.py    builds the list from the next four files
+selection.py     chooses the requests, messages and changes
+node_events.py   turns those into events
+fault_events.py  adds the faults
+last_event.py    adds the crash, or the check's look at the servers
+run_index.py     gives each event its place among the lines, and node_state.py the variables there
+"""
