@@ -11,6 +11,7 @@ from kvlab.course.exercise_interface import exercise
 from kvlab.course.runner.project_checker import Grading
 from kvlab.course.verdict import CheckOutcome
 from kvlab.course.verdict_text import verdict_lines
+from kvlab.explain import no_steps
 from kvlab.explain.explanation import Explanation
 from kvlab.explain.no_steps import ANOTHER_WAY, LOST_TRACK, SHARED, TOO_COSTLY, NoSteps
 from kvlab.explain.pipeline import explain
@@ -122,7 +123,7 @@ def test_error_while_we_look_at_a_node_never_reaches_the_node(explained, monkeyp
 
 
 def test_each_reason_is_one_line():
-    reasons = [value for value in vars(explanation).values() if isinstance(value, NoSteps)]
+    reasons = [value for value in vars(no_steps).values() if isinstance(value, NoSteps)]
     assert max(len(str(reason)) for reason in reasons) <= 80
     assert (
         str(NoSteps.after(ValueError("one\ntwo")))
