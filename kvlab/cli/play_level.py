@@ -25,11 +25,11 @@ from kvlab.course.exercise_interface import Exercise, ProjectExercise
 from kvlab.course.projects.project import MYDB_STEPS
 from kvlab.course.verdict import Check, PieceVerdict
 from kvlab.course.workspace import Workspace
+from kvlab.debugger.recorded_run import check_to_play
 from kvlab.errors import KvlabError, UserError
 from kvlab.explain.counterexample import Counterexample
 from kvlab.game.own_code.case_controller import RepairController
 from kvlab.game.own_code.check_playback import CheckController, FailureController
-from kvlab.game.own_code.recorded_run import check_to_play
 from kvlab.game.own_code.repair_snapshot import text_in
 from kvlab.lab.game.checkpoints import Checkpoints
 from kvlab.lab.game.debugger.piece_checker import PieceChecker

@@ -45,7 +45,7 @@ def marked_line(view):
 def test_scenario_ends_at_its_first_failure(design):
     *_, last = events_of(FailureController(design(READS_ALONE), parse(RUN), "My run"))
     assert (last.title, last.outcome) == ("My run", "loss")
-    assert last.picture.said.startswith("n2 answers a customer: nothing.")
+    assert "gets nothing from n2" in last.picture.said
     assert [card.values for card in last.picture.servers] == [("milk",), (), ()]
     assert "self.read(key)" in marked_line(last)
 
@@ -73,11 +73,10 @@ def test_scenario_that_passes_now_is_not_called_a_failure(design):
 )
 def test_crash_ends_at_its_node_and_its_line(design, edits):
     views = events_of(FailureController(design(edits), parse(RUN), ""))
-    last = views[-1]
+    (last,) = [view for view in views if "crashes" in view.picture.said]
     assert (last.outcome, "ZeroDivisionError" in last.debugging.verdict) == ("loss", True)
     assert "1 / 0" in marked_line(last)
     assert last.picture.ran.node == "n1"
-    assert len([view for view in views if "crashes" in view.picture.said]) == 1
 
 
 def test_node_that_cannot_start_has_no_run(design):
@@ -99,8 +98,8 @@ def test_check_that_crashes_plays_until_the_error_is_fixed(tmp_path):
     of, file = exercise("mydb-1"), edited(1, {"store[key] = value": "store[key] = 1 / 0"}, tmp_path)
     (check,) = run_checks(of.project, file, only=[of.project.bad_day])
     assert (check.outcome, check.has_a_run) == (CheckOutcome.RAISED, True)
-    *_, last = events_of(CheckController(of, file.read_text(encoding="utf-8"), check))
-    assert (last.outcome, last.picture.ran.line) == ("loss", check.failure.line)
+    view = CheckController(of, file.read_text(encoding="utf-8"), check).view()
+    assert (view.outcome, view.picture.ran.line) == ("loss", check.failure.line)
     with pytest.raises(UserError, match="changed"):
         CheckController(of, of.project.solution_file.read_text(encoding="utf-8"), check)
 

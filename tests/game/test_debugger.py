@@ -44,8 +44,7 @@ def test_events_go_forward_in_time_and_back_the_same_way(debug):
 
 def test_event_without_a_line_shows_only_the_servers(debug):
     session = debug()
-    while not session.view.picture.said.startswith("n3 is dead"):
-        session.do("previous event")
+    session.do(*["previous event"] * sum(not view.picture.servers[2].up for view in session.events()[:-1]))
     view = session.view
     assert (view.picture.ran, [card.up for card in view.picture.servers]) == (None, [True, True, False])
     assert not any(map(session.can, ("next line", "previous line", "follow", "to the caller")))

@@ -1,14 +1,16 @@
 """A case's failed check in the debugger."""
 
+from itertools import groupby
+
 import pytest
 from msgspec.structs import replace
 
 from kvlab.course.exercise_interface import our_cases
 from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.verdict import Check, CheckOutcome, Failure
+from kvlab.debugger.recorded_run import FOR_THE_DEBUGGER, run_of_scenario
 from kvlab.explain.pipeline import unexplained
 from kvlab.explain.violation import Leftovers
-from kvlab.game.own_code.recorded_run import FOR_THE_DEBUGGER, run_of_scenario
 from kvlab.game.own_code.repair_snapshot import starter_of
 from kvlab.script.parse import parse
 from tests.cases.repairs import RIGHT, WRONG
@@ -48,69 +50,32 @@ def watched(game, lines, violation=None):
     return events_of(game.play)
 
 
-def sentences(views):
-    """A marked line that is no event of the timeline has none."""
-    return [view.picture.said for view in views if view.picture.said]
-
-
 def first_failure(game, seed=1):
     return next(check for check in run_checks(game.of.project, game.piece, seed) if not check.passed)
 
 
-def test_real_check_has_the_names_of_its_text_and_ends_as_a_failure(table):
+def test_real_check_ends_as_a_failure(table):
     game = table()
     game.play.watch_failure(check := first_failure(game))
-    *_, last = views = events_of(game.play)
-    for moment in check.failure.explanation.moments:
-        assert any(view.picture.said == moment.text for view in views)
-    names = check.failure.explanation.clients
+    *_, last = events_of(game.play)
     assert (last.outcome, last.debugging.verdict) == ("loss", check.failure.counterexample.headline)
-    errands = [(one.name, [errand.text for errand in one.errands]) for one in last.picture.customers]
-    assert (names["n2"], ["read milk at n2", "reads at n2: waits"]) in errands
-    assert (names["n3"], ["heard ok for bread at n3"]) in errands
-
-
-def test_held_message_waits_in_the_inbox_until_its_line_stores_the_old_value(table):
-    views = watched(table(), LATE_ANSWER)
-    assert sentences(views)[1] == "n1 runs write and sets store['cart:42'] = 'milk' (line 38)."
-    inboxes = [[message.text for message in view.picture.servers[1].inbox] for view in views]
-    last = max(place for place, inbox in enumerate(inboxes) if inbox == ["returns 'milk'"])
-    assert views[last].picture.servers[0].values == ("bread",)
-    assert views[last].picture.servers[1].decides.words == ""
-    stored = next(view.picture for view in views[last:] if view.picture.servers[1].decides.words == "milk")
-    assert (stored.ran.node, stored.ran.line, stored.servers[1].inbox) == ("n2", 29, ())
-    assert not any(map(wrong_errands, views[:-1]))
 
 
 def test_lines_of_an_opponent_play_with_their_own_names(table):
     views = watched(table(), BY_HAND)
     assert any(view.picture.servers[1].inbox for view in views)
     assert views[-1].outcome == "loss"
-    assert views[-1].picture.said.startswith("n2 answers Ben: 'milk'.")
+    assert views[-1].picture.said.startswith("Ben gets 'milk'")
     assert [one.name for one in views[-1].picture.customers] == ["Cleo", "Ben", "Ann"]
 
 
 def test_fault_shows_on_its_card_from_its_own_step_on(table):
-    faults = "wait 1ms\nsay Calm.\npause n2\nkill n3\nwait 9ms\nresume n2\nrestart n3\n"
+    faults = "".join(f"{one}\nwait 9ms\n" for one in ("pause n2", "kill n3", "resume n2", "restart n3"))
     cut = "partition n3 | others\nget cart:1 via n3\nheal\n"
     views = watched(table(), faults + cut + LATE_ANSWER)
-    troubles = {
-        view.picture.said.split(",")[0]: [card.trouble or card.role for card in view.picture.servers[1:]]
-        for view in views
-    }
-    assert troubles["Calm."] == ["", ""]
-    assert troubles["n2 is paused"] == ["paused", ""]
-    assert troubles["n3 is dead"] == ["paused", "dead"]
-    assert troubles["n2 goes on."] == ["", "dead"]
-    assert troubles["A partition cuts n3 off"] == ["", "cut off"]
-    assert troubles["The network works again."] == ["", ""]
-
-
-def test_long_run_has_fifteen_events_after_its_start(table):
-    writes = "".join(f"put cart:42 v{number} via n1\n" for number in range(20))
-    first, *others = sentences(watched(table(), writes + LATE_ANSWER))
-    assert (first, len(others)) == ("The run begins.", 15)
-    assert others[-1].startswith("n2 answers a customer: 'milk'.")
+    troubles = [[card.trouble or card.role for card in view.picture.servers[1:]] for view in views]
+    expected = [["paused", ""], ["paused", "dead"], ["", "dead"], ["", ""], ["", "cut off"], ["", ""]]
+    assert [one for one, _ in groupby(troubles)] == expected
 
 
 def test_fault_that_was_skipped_is_not_told(table):

@@ -9,6 +9,7 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from kvlab.course.verdict import Check
+from kvlab.debugger.recorded_run import FOR_THE_DEBUGGER, run_of_check
 from kvlab.errors import KvlabError, UserError
 from kvlab.game.controller import GameController, reason_of
 from kvlab.game.defense.attack_replay import DEFEND
@@ -16,7 +17,6 @@ from kvlab.game.own_code.attack_replay import Attack, film_of_attack, saved_atta
 from kvlab.game.own_code.debugger.controller import Debugger
 from kvlab.game.own_code.level_controller import OwnCodeController
 from kvlab.game.own_code.playback import RESUME, Playback
-from kvlab.game.own_code.recorded_run import FOR_THE_DEBUGGER, run_of_check
 from kvlab.game.own_code.repair_snapshot import Repair, starter_of, text_in
 from kvlab.game.view_model import Offer, View
 from kvlab.text.textfile import read_text

@@ -9,15 +9,15 @@ from tempfile import TemporaryDirectory
 
 from kvlab.course.exercise_interface import ProjectExercise
 from kvlab.course.verdict import Check
-from kvlab.design.loader import declared
-from kvlab.explain.counterexample import Counterexample
-from kvlab.game.own_code.debugger.controller import Debugger
-from kvlab.game.own_code.recorded_run import (
+from kvlab.debugger.recorded_run import (
     FOR_THE_DEBUGGER,
     run_of_check,
     run_of_counterexample,
     run_of_scenario,
 )
+from kvlab.design.loader import declared
+from kvlab.explain.counterexample import Counterexample
+from kvlab.game.own_code.debugger.controller import Debugger
 from kvlab.game.source_view import code_of
 from kvlab.game.view_model import View
 from kvlab.script.parse import Scenario

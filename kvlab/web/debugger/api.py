@@ -10,15 +10,15 @@ import msgspec
 
 from kvlab.check.history import Operation
 from kvlab.course.verdict import Key
-from kvlab.errors import KvlabError, Outcome, UserError
-from kvlab.explain.events.selection import Recording
-from kvlab.game.own_code.check_playback import saved_as
-from kvlab.game.own_code.recorded_run import (
+from kvlab.debugger.recorded_run import (
     FOR_THE_BROWSER,
     FOR_THE_DEBUGGER,
     run_of_counterexample,
     run_of_scenario,
 )
+from kvlab.errors import KvlabError, Outcome, UserError
+from kvlab.explain.events.selection import Recording
+from kvlab.game.own_code.check_playback import saved_as
 from kvlab.game.view_model import Menu
 from kvlab.script.parse import parse
 from kvlab.usercode.load_file import PieceError

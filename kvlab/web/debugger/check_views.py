@@ -9,10 +9,10 @@ from msgspec.structs import replace
 
 from kvlab.course.projects.status_text import has_final_headline
 from kvlab.course.verdict import Check, CheckOutcome, Failure
+from kvlab.debugger.recorded_run import FOR_THE_BROWSER, Result, can_be_played, run_of_check
 from kvlab.errors import KvlabError
 from kvlab.explain.counterexample import Counterexample
 from kvlab.explain.events.selection import Recording
-from kvlab.game.own_code.recorded_run import FOR_THE_BROWSER, Result, can_be_played, run_of_check
 from kvlab.web.debugger.failure_summary import summary_of
 from kvlab.web.debugger.schema import RunView
 from kvlab.web.debugger.session_store import open_session, view_of_failure, view_of_replay

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 
 from msgspec.structs import replace
 
+from kvlab.debugger.recorded_run import FOR_THE_DEBUGGER
 from kvlab.explain.events.event import EventKind, sentence_of
 from kvlab.explain.events.event_list import MARKED_MAX, EventList
 from kvlab.explain.events.node_state import NodeState
@@ -19,7 +20,6 @@ from kvlab.game.own_code.debugger.line_values import ROOM, CallValues, one_pass
 from kvlab.game.own_code.debugger.menus import Choices, Menus
 from kvlab.game.own_code.debugger.value_repr import CHARACTERS_MAX, full_text
 from kvlab.game.own_code.debugger.variables import VariableLists
-from kvlab.game.own_code.recorded_run import FOR_THE_DEBUGGER
 from kvlab.game.view_model import LineValues, Menu, ServerVariables, VariableGroup
 from kvlab.text.cells import without_controls
 from kvlab.web.debugger.marked_lines import MarkedLines, constants_of

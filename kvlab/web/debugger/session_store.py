@@ -7,11 +7,11 @@ from uuid import uuid4
 
 from msgspec.structs import replace
 
+from kvlab.debugger.recorded_run import RecordedRun, Result
 from kvlab.errors import UserError
 from kvlab.explain.counterexample import Counterexample
 from kvlab.explain.events.selection import Recording
 from kvlab.explain.no_steps import NoSteps
-from kvlab.game.own_code.recorded_run import RecordedRun, Result
 from kvlab.web.debugger.failure_summary import summary_of
 from kvlab.web.debugger.schema import RunView
 from kvlab.web.debugger.session import DebugSession

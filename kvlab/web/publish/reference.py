@@ -22,6 +22,7 @@ from kvlab.course.chapters import chapters
 from kvlab.course.exercise_interface import our_cases, our_projects
 from kvlab.course.mydb.task import STEPS
 from kvlab.course.projects.project import GROWS, MYDB, STRETCHES
+from kvlab.debugger import recorded_run
 from kvlab.design import node_host, rpc, tasks
 from kvlab.design.contexts import validate
 from kvlab.design.disk import serialize
@@ -33,7 +34,6 @@ from kvlab.explain.analysis import line_ranking
 from kvlab.explain.recording import record, value_snapshots
 from kvlab.explain.text import report
 from kvlab.explain.text.rows import COLUMNS
-from kvlab.game.own_code import recorded_run
 from kvlab.game.own_code.debugger import value_repr
 from kvlab.grade.uploads import archives
 from kvlab.lab.drivers import replay

@@ -13,8 +13,12 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from kvlab.debugger.recorded_run import RecordedRun, Result
+from kvlab.explain.events.event import sentence_of
+from kvlab.explain.events.event_list import EventList
 from kvlab.explain.events.node_state import NodeState
 from kvlab.explain.events.run_index import Place, RunIndex, origin_of
+from kvlab.explain.events.selection import Recording
 from kvlab.explain.excerpt import all_client_names
 from kvlab.explain.recording.steps import Call, Execution
 from kvlab.explain.text.executions import ExecutionWords
@@ -22,10 +26,8 @@ from kvlab.facts.message_labels import shown
 from kvlab.game.level import Level
 from kvlab.game.own_code.client_history import Customers
 from kvlab.game.own_code.debugger.line_values import ROOM, CallValues
-from kvlab.game.own_code.debugger.main_events import main_events
 from kvlab.game.own_code.debugger.menus import Choices, Menus
 from kvlab.game.own_code.debugger.variables import VariableLists
-from kvlab.game.own_code.recorded_run import RecordedRun, Result
 from kvlab.game.own_code.server_cards import Cards
 from kvlab.game.view_model import Code, Debugging, Offer, Picture, Ran, View
 from kvlab.text.cells import without_controls
@@ -71,7 +73,8 @@ class Debugger:
         self._state = NodeState(findings.record)
         self._cards, self._customers = Cards(findings, level), Customers(findings)
         self._index = index = RunIndex(findings.record, run.found, self._state)
-        self._events = main_events(run, index)
+        events = EventList(Recording(findings.record, findings, run.found), index, self._state).events
+        self._events = [one.stop.place._replace(text=without_controls(sentence_of(one))) for one in events]
         violation = run.found.violation if run.found else None
         about = frozenset({findings.place.key, getattr(violation, "peer", "")})
         self._words = ExecutionWords(
@@ -220,8 +223,9 @@ class Debugger:
         self._place, self._server, self._open_menus = place, "", []
 
     def _go_to_line(self, execution: Execution) -> None:
-        events = (event for event in reversed(self._events) if event.execution is execution)
-        self._go(next(events, None) or self._index.after(execution))
+        after = self._index.after(execution)
+        events = (one for one in self._events if one.execution is execution and one.order >= after.order)
+        self._go(next(events, after))
 
     def _enter(self, call: Call) -> None:
         self._go_to_line(call.executions[0])

@@ -15,11 +15,11 @@ from kvlab.course.projects import status_text
 from kvlab.course.verdict import Check, Hotspot, PieceVerdict
 from kvlab.course.verdict_text import MEASURED
 from kvlab.course.workspace import Workspace
+from kvlab.debugger.recorded_run import can_be_played
 from kvlab.design.loader import declared
 from kvlab.errors import UserError
 from kvlab.game.own_code.case_controller import TRY_ATTACK, RepairController
 from kvlab.game.own_code.check_playback import CheckController
-from kvlab.game.own_code.recorded_run import can_be_played
 from kvlab.game.own_code.repair_snapshot import text_in
 from kvlab.lab.book import markdown, navigation_buttons
 from kvlab.lab.book.blocks import Block, Button, Group, said

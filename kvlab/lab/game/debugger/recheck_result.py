@@ -8,8 +8,8 @@ from typing import TypeAlias
 
 from kvlab.course.milestone_text import REGRESSED, shows_task
 from kvlab.course.verdict import Check, PieceVerdict
+from kvlab.debugger.recorded_run import check_to_play
 from kvlab.errors import KvlabError
-from kvlab.game.own_code.recorded_run import check_to_play
 from kvlab.lab.game.debugger.recheck import News
 from kvlab.usercode.load_file import Saves
 

@@ -19,8 +19,8 @@ from kvlab.course.runner.choose_hint import milestone_to_help_with
 from kvlab.course.verdict import Check, CheckOutcome, PieceVerdict
 from kvlab.course.verdict_text import summary
 from kvlab.course.workspace import Workspace
+from kvlab.debugger.recorded_run import can_be_played
 from kvlab.errors import UserError
-from kvlab.game.own_code.recorded_run import can_be_played
 from kvlab.game.own_code.repair_snapshot import text_in
 from kvlab.lab.book import markdown, navigation_buttons
 from kvlab.lab.book.base_page import BookPage

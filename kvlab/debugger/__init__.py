@@ -1,0 +1,1 @@
+"""The core of both debuggers. It only reads a record, so it also goes backward."""
