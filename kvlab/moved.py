@@ -218,6 +218,7 @@ MOVED = {
     "kvlab.game.level.tables": "kvlab.game.level.schema",
     "kvlab.game.own_code.debugger.main_events": "kvlab.explain.events.event_list",
     "kvlab.game.own_code.debugger.run_index": "kvlab.explain.events.run_index",
+    "kvlab.game.own_code.debugger.value_repr": "kvlab.explain.text.words",
     "kvlab.game.own_code.failure_playback": "kvlab.explain.events.event_list",
     "kvlab.game.own_code.node_state": "kvlab.explain.events.node_state",
     "kvlab.game.own_code.recorded_run": "kvlab.debugger.recorded_run",

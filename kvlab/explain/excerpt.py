@@ -46,7 +46,7 @@ def excerpt_of(
         distances = {}  # we know the cause, and more lines would only hide it
     picks = ranked(record.log, distances, required, familiarity, subject)
     about = frozenset(filter(None, (subject.key, subject.peer, *subject.written)))
-    words = ExecutionWords(record, client_names(record, findings), about, (pick.execution for pick in picks))
+    words = ExecutionWords(record, client_names(record, findings), about)
     scene = scene_of(findings, violation) if findings else []
     return Excerpt(
         tuple(_ranked_event(event, place) for place, event in enumerate(scene)),

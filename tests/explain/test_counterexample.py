@@ -102,7 +102,7 @@ def test_a_long_dict_keeps_the_entry_with_the_value(found_in):
         PLAIN.replace("self.store[key] = value", saving), "put k milk via n1; expect k at n1 = milk"
     )
     (making,) = (line for code, line in shown(found).items() if code.startswith("cart ="))
-    assert values(making)[""] == "{..., 'values': ['milk']}"
+    assert values(making)[""] == "{'values': ['milk'], ...}"
 
 
 def test_a_helper_that_would_change_what_the_failure_reads_is_named_if_it_never_ran(found_in):
@@ -207,7 +207,7 @@ def test_a_wrong_belief_leads_to_the_marked_method_and_to_the_entry_of_that_peer
         before="DEAD = 2",
     )
     assert found.violation == v.WrongBelief(node="n1", peer="n2", believes_alive=False)
-    wanted = {"": "False", "self.uptime()": "100", "self.heard[node]": "10", "DEAD": "2"}
+    wanted = {"": "False", "self.uptime()": "100.0", "self.heard[node]": "10.0", "DEAD": "2"}
     assert (values(found.first_line), found.first_line.needs) == (wanted, 4)
     assert (
         values(shown(found)["self.heard[self.peers[delay // 20]] = self.uptime()"])["self.heard['n2']"]

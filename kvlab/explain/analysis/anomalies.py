@@ -68,8 +68,10 @@ def _uses_a_coroutine(crash: Execution, names: set[str]) -> bool:
     calls = (
         part for part in walk(crash.statement.parts) if isinstance(part, ast.Call) and part not in awaited
     )
-    names_one = any(type(leaf) is str and "'coroutine'" in leaf for leaf in leaves(crash.raised))
-    return names_one and any(getattr(call.func, "attr", None) in names for call in calls)
+    names_one = any(type(leaf) is str and "coroutine" in leaf for leaf in leaves(crash.raised))
+    return names_one and any(
+        getattr(call.func, "attr", getattr(call.func, "id", "")) in names for call in calls
+    )
 
 
 def caught_errors(log: ExecutionLog) -> list[CaughtError]:
@@ -131,7 +133,7 @@ def shared_values(record: Record, causes: Iterable[Execution]) -> list[Execution
             continue
         for change in execution.changes:
             now = record.latest(execution.node).get(change.variable, change).new
-            entries = [*now.values()] if type(now) is dict else now if type(now) is list else []
+            entries = [*now.values()] if isinstance(now, dict) else now if type(now) is list else []
             if len(entries) > 1 and entries[0] and entries[0] == entries[-1]:
                 found.setdefault(execution.statement, execution)
     return [*found.values()]

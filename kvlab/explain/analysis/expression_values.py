@@ -1,19 +1,24 @@
 """Find the values that the parts of a statement had, such as `self.heard[node]`.
 
 We look them up in the copies of the record. So none of the reader's code runs, and much stays unknown.
+The copies are from before the statement. So a part is unknown if an earlier part may have changed it.
 """
 
 from __future__ import annotations
 
 import ast
 from collections.abc import Iterable, Iterator
+from functools import lru_cache
+from operator import attrgetter
 from typing import Any
 
-from kvlab.explain.recording.steps import LOG, CallEnd, Execution, Variable
-from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, Foreign, ObjectCopy
+from kvlab.explain.recording.source_index import SourceStatement, is_a_mutation
+from kvlab.explain.recording.steps import LOG, Call, CallEnd, Execution, Variable
+from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, Foreign, ObjectCopy, is_whole
 
 LABEL_MAX = 30
 """A longer call is named without its arguments."""
+_LOOKUPS = ("__getitem__", "get")
 
 
 def operands(execution: Execution) -> dict[str, Any]:
@@ -59,6 +64,61 @@ def _inputs_of(tree: ast.AST) -> list[ast.expr]:
 
 def _value(tree: ast.AST, execution: Execution) -> Any:
     """Return MISSING if we don't know it."""
+    value = _value_before(tree, execution)
+    return MISSING if value is MISSING or _may_have_changed(tree, execution) else value
+
+
+def _may_have_changed(tree: ast.AST, execution: Execution) -> bool:
+    """Return whether a part such as `cart.get(key)` comes after one such as `cart.pop(key)`."""
+    if not (name := _variable_of(tree)):
+        return False
+    order = _evaluation_order(execution.statement)
+    earlier = order[: order.index(tree)]
+    if any(isinstance(one, ast.Name) and one.id == name and type(one.ctx) is ast.Store for one in earlier):
+        return True
+    called = [one.func for one in earlier if isinstance(one, ast.Call)]
+    callees = [
+        call for call in execution.callees if any(_is_named(one, call.function.name) for one in called)
+    ]
+    has_mutated = any(is_a_mutation(one) or isinstance(one, ast.Await) for one in earlier)
+    if (local := execution.used.get(name)) is None:
+        return has_mutated or any(map(_changes_the_node, callees))
+    return local.copy.can_change and (has_mutated or (bool(callees) and name in execution.assigned))
+
+
+def _variable_of(tree: ast.AST) -> str:
+    """Return "cart" for `cart.items.get(key)`, and "" for the result of any other call."""
+    match tree:
+        case ast.Attribute(owner) | ast.Subscript(owner) | ast.Call(ast.Attribute(owner, "get")):
+            return _variable_of(owner)
+    return tree.id if isinstance(tree, ast.Name) else ""
+
+
+def _changes_the_node(call: Call) -> bool:
+    return any(one.changes or any(map(_changes_the_node, one.callees)) for one in call.executions)
+
+
+@lru_cache(maxsize=512)
+def _evaluation_order(statement: SourceStatement) -> list[ast.AST]:
+    """Return the parts in the order in which Python finishes them. In a loop, that's its first turn."""
+
+    def finished(tree: ast.AST) -> Iterator[ast.AST]:
+        parts = [*ast.iter_child_nodes(tree)]
+        match tree:
+            case ast.Assign() | ast.AnnAssign() | ast.AugAssign() | ast.NamedExpr():
+                parts.insert(0, parts.pop())  # the value
+            case ast.Dict():
+                parts.sort(key=attrgetter("lineno", "col_offset"))
+            case _:
+                parts.sort(key=lambda part: not isinstance(part, ast.comprehension))
+        for part in parts:
+            yield from finished(part)
+        yield tree
+
+    return [part for tree in statement.parts for part in finished(tree)]
+
+
+def _value_before(tree: ast.AST, execution: Execution) -> Any:
     is_the_node = "self" not in execution.used
     match tree:
         case ast.Constant(value=value):
@@ -104,8 +164,11 @@ def _entry(owner: ast.expr, key: Any, execution: Execution) -> Any:
             case ast.Attribute(ast.Name("self"), "store" | "disk" as place) if "self" not in execution.used:
                 return _read(Variable(place, key), execution)
         container = _value(owner, execution)
-        is_whole_sequence = type(container) in (list, tuple) and UNSEEN not in container
-        return container[key] if type(container) is dict or is_whole_sequence else MISSING
+        has_its_own_lookup = any(call.function.name in _LOOKUPS for call in execution.callees)
+        if has_its_own_lookup or type(key) is ObjectCopy or not is_whole(key):
+            return MISSING  # the copy of such a key may find another entry
+        is_whole_sequence = isinstance(container, list | tuple) and UNSEEN not in container
+        return container[key] if isinstance(container, dict) or is_whole_sequence else MISSING
     except (LookupError, TypeError):  # the statement itself may have raised that
         return MISSING
 

@@ -12,12 +12,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from kvlab.explain.recording.execution_log import ExecutionLog
-from kvlab.explain.recording.source_index import Function, SourceStatement, walk
+from kvlab.explain.recording.source_index import ADDERS, REMOVERS, Function, SourceStatement, walk
 from kvlab.explain.recording.steps import Variable
 from kvlab.explain.recording.value_snapshots import MISSING
-
-_ADDERS = ("add", "append", "appendleft", "extend", "insert", "move_to_end", "setdefault", "sort", "update")
-_REMOVERS = ("clear", "difference_update", "discard", "pop", "popitem", "popleft", "remove")
 
 
 class Write(NamedTuple):
@@ -112,8 +109,8 @@ class SideEffects:
             match part:
                 case ast.Call(func=function):
                     called.add(function)
-                    if isinstance(function, ast.Attribute) and function.attr in (*_ADDERS, *_REMOVERS):
-                        note(function.value, removes=function.attr in _REMOVERS)
+                    if isinstance(function, ast.Attribute) and function.attr in (*ADDERS, *REMOVERS):
+                        note(function.value, removes=function.attr in REMOVERS)
                 case ast.Name(id=name, ctx=ast.Store()) if name in statement.binds:
                     mentions.writes.add(Write(name))
                 case ast.Attribute(ctx=ast.Store() | ast.Del()) | ast.Subscript(ctx=ast.Store() | ast.Del()):

@@ -13,7 +13,7 @@ from typing import Any
 
 from kvlab.design.node import Node
 from kvlab.explain.recording.steps import LOG, Variable
-from kvlab.explain.recording.value_snapshots import MISSING, ValueCopy, copied, copy_of, extended
+from kvlab.explain.recording.value_snapshots import MISSING, ValueCopy, copied, copy_of, extended, is_same
 
 GIVEN = ("me", "nodes", "peers", "store", "disk", "random", "_Node__calls")
 """The attributes that kvlab gives each node."""
@@ -59,10 +59,14 @@ class NodeWatch:
             self._recent[row], self._expected = None, None
         return row
 
-    def changes(self) -> list[tuple[Variable, Any]]:
-        """Return each variable that may have changed since the last call, with a copy of its value."""
+    def changes(self, *, is_thorough: bool) -> list[tuple[Variable, Any]]:
+        """Return each variable that may have changed since the last call, with a copy of its value.
+
+        Unless it `is_thorough`, a look begins with one fast `==`. That misses a new order, and True over 1.
+        """
         self.work += self._work_to_compare
-        if not self._written and self._expected is not None and _is_same(self._expected, self._watched()):
+        is_equal = not self._written and _are_equal(self._expected, self._watched())
+        if is_equal and not (is_thorough and any(map(self._is_stale, (LOG, *self._names, *self._recent)))):
             return []
         names = {Variable("self", name): None for name in self._attributes if name not in self._ignored}
         due = {LOG: None} | self._names | names | self._written | self._recent
@@ -131,7 +135,7 @@ class NodeWatch:
 
     def _is_stale(self, variable: Variable) -> bool:
         copy = self._copies.get(variable)
-        return copy is None or not _is_same([copy.pattern], [self._live(variable)])
+        return copy is None or not is_same(copy, self._live(variable))
 
     def _copy(self, variable: Variable) -> Any:
         live, before = self._live(variable), self._copies.get(variable)
@@ -147,7 +151,7 @@ class NodeWatch:
         return copy.value
 
 
-def _is_same(patterns: list[object], values: list[object]) -> bool:
+def _are_equal(patterns: list[object] | None, values: list[object]) -> bool:
     """After a change, Python may ask the reader's own `__eq__`, which doesn't expect a copy."""
     try:
         return patterns == values

@@ -10,7 +10,7 @@ import inspect
 from collections import Counter
 from collections.abc import Mapping
 from functools import lru_cache
-from types import CodeType, FrameType
+from types import CodeType, FrameType, TracebackType
 from typing import Any
 
 from kvlab.design.node import Node
@@ -111,7 +111,7 @@ class ExecutionLog:
         call.executions.append(execution)
 
     def note_error(self, call: Call, error: BaseException) -> None:
-        if not call.executions or issubclass(type(error), NO_ERRORS):
+        if not call.executions:
             return
         execution = call.executions[-1]
         execution.raised = copied(error)
@@ -211,6 +211,13 @@ class ExecutionLog:
         return function if function is not None and function.name == code.co_name else None
 
 
+def is_an_error(frame: FrameType, error: BaseException, traceback: TracebackType | None) -> bool:
+    """The end of a loop or an `await` is a StopIteration too. Only a real one has a traceback here."""
+    if type(error) is StopIteration:
+        return traceback is not None and traceback.tb_frame is frame
+    return not issubclass(type(error), NO_ERRORS)
+
+
 def _is_orphan(call: Call) -> bool:
     return call.caller is None and not call.has_its_start and call.end is CallEnd.RAISED
 
@@ -223,4 +230,5 @@ def _first_instruction(code: CodeType) -> int:
 @lru_cache(maxsize=512)
 def _parameters(code: CodeType) -> list[str]:
     names, starred, double_starred = inspect.getargs(code)
-    return [*names, *filter(None, (starred, double_starred))]
+    in_order = (*names[: code.co_argcount], starred, *names[code.co_argcount :], double_starred)
+    return [*filter(None, in_order)]

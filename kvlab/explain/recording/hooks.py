@@ -262,6 +262,8 @@ class _RecordedRows(dict[Any, Any]):
     def pop(self, key: Any, *default: Any, **keywords: Any) -> Any:
         value = super().pop(key, *default, **keywords)
         self._note_writes(key)
+        if (record := vars(self)["_host"].record).is_watching:
+            record.note_changes()  # the same line may put it back, and so move it to the end
         return value
 
     def clear(self) -> None:

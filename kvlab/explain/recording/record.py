@@ -20,7 +20,7 @@ from typing import Any, NamedTuple
 from kvlab.design.node import Node
 from kvlab.explain.no_steps import LOST_TRACK, TOO_COSTLY, NoSteps
 from kvlab.explain.recording.change_detection import NodeWatch
-from kvlab.explain.recording.execution_log import ExecutionLog
+from kvlab.explain.recording.execution_log import ExecutionLog, is_an_error
 from kvlab.explain.recording.relevant_steps import Focus
 from kvlab.explain.recording.source_index import index_of
 from kvlab.explain.recording.steps import (
@@ -38,7 +38,7 @@ from kvlab.explain.recording.steps import (
     Transit,
     Variable,
 )
-from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, copy_of
+from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, are_same, copy_of
 from kvlab.script.run import Report
 from kvlab.text.textfile import read_text
 from kvlab.trace import events
@@ -161,19 +161,19 @@ class Record:
     @contextmanager
     def inside(self, step: NodeStep) -> Iterator[None]:
         if self.is_watching:
-            self._note_changes()
+            self.note_changes()
         self.steps.append(step)
         self._running.append(_Running(step, [], []))
         was_watching, self.is_watching = self.is_watching, not self._focus.is_strict or self._focus.has(step)
         sys.settrace(self.trace)  # Python drops a tracer that raises, as in a RecursionError
         self._spend(WORK_OF_A_STEP)
         if self._focus.is_strict and self.is_watching and not step.is_start:
-            self._note_changes()  # those of the steps before it, so no statement gets the blame
+            self.note_changes()  # those of the steps before it, so no statement gets the blame
         try:
             yield
         finally:
             if self.is_watching:
-                self._note_changes()
+                self.note_changes()
             self._running.pop()
             self.is_watching = was_watching
             step.last_index = len(self.steps) - 1
@@ -216,7 +216,7 @@ class Record:
             return
         before = self._assignments[step.node].get(variable)
         old = MISSING if before is None else before.new
-        if old is not new and old != new:
+        if not are_same(old, new):
             by, index = self.execution, len(self.log.executions)
             change = Assignment(
                 step, len(step.inputs), self.stack(), variable, old, new, before, index, by=by
@@ -315,7 +315,7 @@ class Record:
             return None
         if event != "exception" or not self._running or not self.log.is_a_new_error(frame, argument[1]):
             return self._watch_for_errors
-        self._note_changes()  # no line that we know has made these
+        self.note_changes()  # no line that we know has made these
         frame.f_trace_lines = True
         return self._follow(frame)(frame, event, argument)
 
@@ -323,7 +323,7 @@ class Record:
         """Return the function that gets the events of this frame."""
         step, lines, calls = self._running[-1]
         if lines or step.is_start:  # at a start, no line is to blame for what the kill has taken
-            self._note_changes()
+            self.note_changes()
         lines.append(frame.f_lineno or frame.f_code.co_firstlineno)
         call = self._enter(frame, step)
         if call is not None:
@@ -344,7 +344,7 @@ class Record:
                 return on_line
             if event == "line" and frame.f_lineno == lines[-1] and (call is None or call.executions):
                 return on_line  # from Python 3.12 on, each turn of a comprehension comes here
-            self._note_changes()
+            self.note_changes()
             if (
                 call is not None
                 and event == "line"
@@ -382,7 +382,7 @@ class Record:
         try:
             if event == "line":
                 self.log.advance(call, frame, self.step)
-            elif event == "exception":
+            elif event == "exception" and is_an_error(frame, *argument[1:]):
                 self.log.note_error(call, argument[1])
             elif event == "return":
                 self.log.leave(call, frame, self.step, argument)
@@ -397,19 +397,20 @@ class Record:
         if self._endless_lines[step] > ENDLESS_LINES:
             raise Endless(self.file, self.endless.line)
 
-    def _note_changes(self) -> None:
+    def note_changes(self) -> None:
         """Note what has changed, and blame the line that has just run."""
         if self.gave_up:
             return
-        node = self._running[-1].step.node
-        watch = self.watches[node]
+        step, _, calls = self._running[-1]
+        node, watch = step.node, self.watches[step.node]
         if self._is_thrifty:
             for variable in watch.ignore_large():
                 self.unfollowed[node, variable] = None
                 self._assignments[node].pop(variable, None)  # we no longer know its value
+        is_thorough = not calls or any(last.statement.mutates for last in calls[-1].executions[-1:])
         work_before, self._is_looking = watch.work, True  # a key's `__hash__` may be in the reader's file
         try:
-            for variable, value in watch.changes():
+            for variable, value in watch.changes(is_thorough=is_thorough):
                 self.assign(variable, value)
         except Exception as error:
             self.give_up(NoSteps.after(error))

@@ -16,6 +16,10 @@ from functools import cached_property, lru_cache
 FunctionNode = ast.FunctionDef | ast.AsyncFunctionDef
 _EXITS = ast.Return | ast.Raise | ast.Continue | ast.Break
 
+ADDERS = ("add", "append", "appendleft", "extend", "insert", "move_to_end", "setdefault", "sort", "update")
+REMOVERS = ("clear", "difference_update", "discard", "pop", "popitem", "popleft", "remove")
+_MUTATORS = (*ADDERS, *REMOVERS, "heappop", "heappush", "insort", "reverse", "rotate", "setattr", "shuffle")
+
 
 class StatementKind(Enum):
     SIMPLE = auto()
@@ -57,7 +61,7 @@ class SourceStatement:
     guards: Sequence[SourceStatement]
     """The headers that decide whether this runs, the nearest last. A guard clause before it is one too."""
     body: range = range(0)
-    """The lines that run if a condition is true. It's empty if they share the header's line."""
+    """The lines that run if a condition is true. It's empty if the tracer can't see them run."""
     onward: range = range(0)
     """For `if ...: return` in one line: the lines that run next if it's false."""
     skipped: dict[bool, Sequence[ast.stmt]] = field(default_factory=dict)
@@ -70,6 +74,10 @@ class SourceStatement:
     """It stands in a `finally`."""
     reads: Sequence[str] = ()
     binds: Sequence[str] = ()
+
+    @cached_property
+    def mutates(self) -> bool:
+        return any(map(is_a_mutation, walk(self.parts)))
 
 
 class SourceIndex:
@@ -112,7 +120,7 @@ class SourceIndex:
                 self._add_block(tree.body, inner, (), is_cleanup=False)
             elif isinstance(tree, ast.ClassDef):
                 self._add_block(tree.body, None, (), is_cleanup=False)
-            else:
+            elif at > 0 or guards or not _is_a_string(tree):  # a docstring doesn't run
                 first_new = len(self.statements)
                 self._add_statement(tree, function, guards, block[at + 1 :], is_cleanup)
                 guards = [*guards, *(one for one in self.statements[first_new:] if one.is_guard_clause)]
@@ -131,9 +139,9 @@ class SourceIndex:
             return statement
 
         def add_branches(header: SourceStatement, body: list[ast.stmt], otherwise: list[ast.stmt]) -> None:
-            if body[0].lineno > header.last_line:
+            if body[0].lineno > header.last_line and _has_a_statement(body):
                 header.body = range(body[0].lineno, (body[-1].end_lineno or 0) + 1)
-            elif isinstance(tree, ast.If) and _exits(body) and not otherwise and rest:
+            elif isinstance(tree, ast.If) and _exits(body) and not otherwise and _has_a_statement(rest):
                 header.onward = range(rest[0].lineno, (rest[-1].end_lineno or 0) + 1)
             header.is_guard_clause = _exits(body) or _exits(otherwise)
             header.skipped = {
@@ -167,8 +175,6 @@ class SourceIndex:
                 for case in tree.cases:
                     header = add(StatementKind.CONDITION, case.pattern.lineno, case.pattern, case.guard)
                     add_branches(header, case.body, [])
-            case ast.Expr(value=ast.Constant()):
-                pass  # a docstring
             case ast.Return():
                 add(StatementKind.RETURN, tree.lineno, tree)
             case ast.Raise():
@@ -206,6 +212,28 @@ def walk(parts: Iterable[ast.AST]) -> Iterator[ast.AST]:
     for part in parts:
         yield part
         yield from walk(ast.iter_child_nodes(part))
+
+
+def is_a_mutation(part: ast.AST) -> bool:
+    """Return whether this part of a statement looks as if it changes a container or an object."""
+    match part:
+        case ast.Call(func=ast.Attribute(attr=name) | ast.Name(id=name)):
+            return name in _MUTATORS
+        case ast.Attribute(ctx=context) | ast.Subscript(ctx=context):
+            return not isinstance(context, ast.Load)
+    return isinstance(part, ast.AugAssign)
+
+
+def _is_a_string(tree: ast.stmt) -> bool:
+    return isinstance(tree, ast.Expr) and type(getattr(tree.value, "value", None)) is str
+
+
+def _has_a_statement(block: Sequence[ast.stmt]) -> bool:
+    """Definitions and declarations get no execution."""
+    others = (
+        one for one in block if not isinstance(one, FunctionNode | ast.ClassDef | ast.Global | ast.Nonlocal)
+    )
+    return any(not isinstance(one, ast.AnnAssign) or one.value for one in others)
 
 
 def _without_comments(text: str) -> list[str]:

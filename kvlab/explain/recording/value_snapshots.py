@@ -1,23 +1,24 @@
 """Copy the value of a variable. The copy is equal to the original, until that changes.
 
 Invariant: a copy has a limited size. Where it leaves something out, it has UNSEEN.
-Invariant: a copy doesn't refer to its original. design/disk/aliases.py counts references, to find changes.
+Invariant: a copy refers to no part that can change. design/disk/aliases.py counts references to those.
 Invariant: copying runs none of the reader's code: no `__getattr__`, no `__iter__` and no property.
 """
 
 from __future__ import annotations
 
-from collections import deque
+from collections import OrderedDict, defaultdict, deque
 from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass
 from enum import Enum
-from functools import lru_cache
+from functools import cache, lru_cache
 from itertools import islice
-from types import MemberDescriptorType, SimpleNamespace
+from operator import is_
+from types import FunctionType, MemberDescriptorType, SimpleNamespace
 from typing import Any, NamedTuple
 
-from kvlab.design.disk.object_layout import is_plain, is_yours
+from kvlab.design.disk.object_layout import is_named_tuple, is_plain, is_yours
 from kvlab.design.node import Node
 
 MISSING: Any = object()
@@ -45,6 +46,9 @@ class ObjectCopy:
 
     kind: str
     fields: dict[str, Any]
+    """The arguments of an exception have numbers for names."""
+    takes_its_fields: bool = False
+    """Its class can be called with these fields."""
 
     def __eq__(self, other: object) -> bool:
         if type(other) is ObjectCopy:
@@ -70,6 +74,15 @@ class Foreign:
         return hash(type(self.original).__name__)
 
 
+class SubclassCopy:
+    """A mixin for the copy of a named tuple, an OrderedDict or the like. Its class has the same name."""
+
+    call: str
+    """How to make one from its entries, such as "defaultdict(list, {})". It's empty if we don't know."""
+    names: tuple[str, ...]
+    """The fields of a named tuple."""
+
+
 class Field(NamedTuple):
     name: str
 
@@ -82,7 +95,7 @@ class ValueCopy(NamedTuple):
     can_change: bool
     """The original can change in place."""
     pattern: object
-    """`pattern == original` is true until the original changes."""
+    """`pattern == original` is a fast test for a change. It misses those that only `are_same` sees."""
     work_to_compare: int
 
 
@@ -92,8 +105,9 @@ class _SameEnd:
     def __init__(self, last: list[object]) -> None:
         self._last = last
 
-    def __eq__(self, original: object) -> bool:
-        return issubclass(type(original), list) and self._last == _last_entries(original, list)
+    def __eq__(self, original: Any) -> bool:
+        is_long = issubclass(type(original), list) and list.__len__(original) > LAST_ENTRIES
+        return is_long and are_same(self._last, _last_entries(original, list))
 
 
 class _SameCopy:
@@ -103,7 +117,7 @@ class _SameCopy:
         self._value, self._scale = value, scale
 
     def __eq__(self, original: object) -> bool:
-        return bool(self._value == _Copier(self._scale).copy(original))
+        return are_same(self._value, _Copier(self._scale).copy(original))
 
 
 def copy_of(original: object, scale: int = 1) -> ValueCopy:
@@ -137,11 +151,34 @@ def copied(original: object) -> Any:
 
 
 def is_same(copy: ValueCopy, original: object) -> bool:
-    """Return whether a value is as it was copied. After a change, Python may ask the reader's `__eq__`."""
-    try:
-        return bool(copy.pattern == original)
-    except Exception:  # which doesn't expect a copy
+    """Return whether a value is as it was copied."""
+    return are_same(copy.value, original) if copy.pattern is copy.value else copy.pattern == original
+
+
+def are_same(copy: Any, other: Any) -> bool:
+    """Compare a copy with another one, or with an original. Unlike `==`, tell True from 1, and mind order."""
+    kind = type(copy)
+    if copy is other or kind in PLAIN:
+        return copy is other or (kind is type(other) and copy == other)
+    if kind is ObjectCopy:
+        if type(other) is ObjectCopy:
+            return copy.kind == other.kind and are_same(copy.fields, other.fields)
+        return copy.kind == type(other).__name__ and are_same(copy.fields, _fields(other))
+    if (base := _base_of(kind)) is None:
+        return kind is Foreign and copy == other
+    if (kind is not type(other) and kind is not _class_of_copy(other)) or len(copy) != base.__len__(other):
         return False
+    if kind is not type(other) and is_yours(type(other)) and _fields(other):
+        return False
+    if base is dict:
+        view = _dict_class(other)
+        ours, theirs = [*copy, *copy.values()], [*view.keys(other), *view.values(other)]
+    elif base in (set, frozenset):
+        members, theirs = {one: one for one in copy}, [*base.__iter__(other)]
+        ours = [members.get(one, MISSING) for one in theirs]
+    else:
+        ours, theirs = copy, [*base.__iter__(other)]
+    return all(map(is_, ours, theirs)) or all(map(are_same, ours, theirs))
 
 
 def leaves(value: object) -> Iterator[object]:
@@ -168,9 +205,11 @@ def changed_part(old: Any, new: Any) -> tuple[list[object], Any, Any]:
         before, after = (old.fields, new.fields) if is_object else (old, new)
         if type(old) is type(new) is list and len(old) == len(new) > LAST_ENTRIES and old[0] is not UNSEEN:
             before, after = dict(enumerate(old)), dict(enumerate(new))
-        if type(before) is not dict or type(after) is not dict or UNSEEN in before or UNSEEN in after:
+        if not all(isinstance(one, dict) and UNSEEN not in one for one in (before, after)):
             return path, old, new
-        keys = [key for key in before | after if before.get(key, MISSING) != after.get(key, MISSING)]
+        keys = [
+            key for key in before | after if not are_same(before.get(key, MISSING), after.get(key, MISSING))
+        ]
         if len(keys) != 1:
             return path, old, new
         path.append(Field(keys[0]) if is_object else keys[0])
@@ -235,20 +274,23 @@ class _Copier:
     def _copy_by_kind(self, original: Any) -> Any:
         kind = type(original)
         if kind in _CONTAINERS:
-            return self._copy_container(original, kind)
+            entries = self._copy_container(original, kind)
+            is_constant = kind is tuple and all(map(is_, entries, original))
+            return original if is_constant else entries  # `is` then compares it at once
         if issubclass(kind, Enum):
-            return self._inexact(ObjectCopy(f"{kind.__name__}.{_fields(original).get('_name_')}", {}))
-        if base := next((base for base in _CONTAINERS if issubclass(kind, base)), None):
+            return self._inexact(ObjectCopy(f"{kind.__name__}.{_fields(original).get('_name_')}", {}, True))
+        if base := _base_of(kind):
             entries = self._copy_container(original, base)
             if not is_yours(kind) or not (fields := self._copy_fields(original)):
-                return entries
+                return _class_of_copy(original)(entries)
             return self._inexact(ObjectCopy(kind.__name__, {"entries": entries} | fields))
         if issubclass(kind, BaseException):
-            arguments = vars(BaseException)["args"].__get__(original)[:LAST_ENTRIES]
-            numbered = {str(at): self.copy(argument) for at, argument in enumerate(arguments)}
+            arguments = self.copy(vars(BaseException)["args"].__get__(original))
+            numbered = {str(at): one for at, one in enumerate([UNSEEN] if arguments is UNSEEN else arguments)}
             return self._inexact(ObjectCopy(kind.__name__, numbered or self._copy_fields(original)))
         if kind is SimpleNamespace or (is_yours(kind) and not issubclass(kind, _MORE_THAN_FIELDS)):
-            return ObjectCopy(kind.__name__, self._copy_fields(original))
+            fields = self._copy_fields(original)
+            return ObjectCopy(kind.__name__, fields, kind is SimpleNamespace or _keywords(kind) == {*fields})
         return Foreign(original)
 
     def _copy_container(self, original: Any, base: Any) -> Any:
@@ -261,29 +303,31 @@ class _Copier:
         others = base.__len__(original) - len(last)
         if not self._has_room(others, parts_before):
             return self._inexact(base([UNSEEN, *last]))
-        return base([self.copy(entry) for entry in islice(base.__iter__(original), others)] + last)
+        entries = [self.copy(entry) for entry in islice(base.__iter__(original), others)] + last
+        return deque(entries, original.maxlen) if type(original) is deque else base(entries)
 
     def _copy_dict(self, original: Any) -> Any:
         parts_before, length = self.parts, dict.__len__(original)
-        items = [self._copy_item(*item) for item in islice(reversed(dict.items(original)), LAST_ENTRIES)][
-            ::-1
-        ]
+        view = _dict_class(original).items(original)
+        items = [self._copy_item(*item) for item in islice(reversed(view), LAST_ENTRIES)][::-1]
         others = length - len(items)
         if self._has_room(others, parts_before):
-            items[:0] = [self._copy_item(*item) for item in islice(dict.items(original), others)]
-        value = dict(items)  # two keys may look the same
+            items[:0] = [self._copy_item(*item) for item in islice(view, others)]
+        while len(value := dict(items)) < len(items):  # the copies of two keys are equal
+            del items[: len(items) // 2]
         return value if len(value) == length else self._inexact({UNSEEN: UNSEEN} | value)
 
     def _copy_item(self, key: object, entry: object) -> tuple[object, object]:
         return self._copy_key(key), self.copy(entry)
 
     def _copy_set(self, original: Any, base: Any) -> Any:
-        """A set has no end that we could keep."""
+        """A set has no end that we could keep. Some of its members would look like its largest ones."""
         length = base.__len__(original)
-        if self.parts + length > self._parts_max:
-            return self._inexact(base([UNSEEN]))
-        members = {self._copy_key(member) for member in base.__iter__(original)}  # two may look the same
-        return base(members if len(members) == length else members | {UNSEEN})
+        if self.parts + length <= self._parts_max:
+            members = {self._copy_key(member) for member in base.__iter__(original)}
+            if len(members) == length and UNSEEN not in members:  # the copies of two may be equal
+                return base(members)
+        return self._inexact(base([UNSEEN]))
 
     def _copy_key(self, key: object) -> object:
         """The copy of an object has another hash than the object, so `==` wouldn't find it."""
@@ -299,6 +343,47 @@ class _Copier:
         fields = _fields(original)
         copies = {name: self.copy(field) for name, field in islice(fields.items(), self._parts_max)}
         return copies if len(copies) == len(fields) else self._inexact(copies | {"others": UNSEEN})
+
+
+def _base_of(kind: Any) -> Any:
+    if kind in _CONTAINERS:
+        return kind
+    return next((base for base in _CONTAINERS if issubclass(kind, base)), None)
+
+
+def _dict_class(original: object) -> Any:
+    """After `move_to_end`, the methods of `dict` still give the old order."""
+    return OrderedDict if issubclass(type(original), OrderedDict) else dict
+
+
+def _class_of_copy(original: Any) -> Any:
+    """Return the class for the copy of a container. For `store` and `disk`, that's a plain dict."""
+    kind: Any = type(original)
+    base = _base_of(kind)
+    if issubclass(kind, SubclassCopy) or base in (None, kind):
+        return kind
+    if not is_yours(kind) and not is_plain(kind):
+        return base
+    call = f"{kind.__name__}({{}})"
+    if kind is defaultdict:
+        factory = original.default_factory
+        call = f"defaultdict({factory.__name__}, {{}})" if type(factory) is type else ""
+    elif is_yours(kind) and (type(kind.__init__) is FunctionType or issubclass(kind, defaultdict | deque)):
+        call = ""
+    return _subclass(kind.__name__, base, call, kind._fields if is_named_tuple(kind) else ())
+
+
+@cache
+def _subclass(name: str, base: type, call: str, names: tuple[str, ...]) -> type:
+    return type(name, (SubclassCopy, base), {"call": call, "names": names})
+
+
+def _keywords(kind: Any) -> set[str]:
+    """Return the names that the `__init__` of a class takes."""
+    if type(kind.__init__) is not FunctionType:
+        return set()
+    code = kind.__init__.__code__
+    return {*code.co_varnames[max(1, code.co_posonlyargcount) : code.co_argcount + code.co_kwonlyargcount]}
 
 
 def _is_plain_key(key: Any) -> bool:

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import ast
 import textwrap
-from collections.abc import Iterable, Iterator, Mapping
-from functools import cached_property
+from collections.abc import Iterator, Mapping
+from functools import cached_property, partial
 from typing import Any
 
 from kvlab.errors import listed
@@ -32,41 +32,33 @@ from kvlab.explain.recording.value_snapshots import (
     ObjectCopy,
     changed_part,
     is_whole,
-    leaves,
 )
 from kvlab.explain.text.client_names import CUSTOMER
 from kvlab.explain.text.times import spoken
-from kvlab.explain.text.words import fits, hides_a_difference, name_of, short
+from kvlab.explain.text.words import as_python, call_text, fits, hides_a_difference, name_of, short
 from kvlab.text.cells import without_controls
 
 VALUE_ROOM, ARGUMENT_ROOM, TEXT_ROOM = 60, 40, 28
 """About how many characters a value gets next to a line, as an argument, and if it's a string."""
-PRUNED_ROOM = 3
-"""How many times its room a value may take, once it has only entries that matter. The row then cuts it."""
 AGE_SHOWN_FROM_MS = 20
 """A heading says how old its message is."""
 _OUR_ERRORS = ("", "PieceError", "PieceFailed", "Endless")
-VALUES_MAX, TURNS_MAX, OPERANDS_NEEDED = 6, 6, 3
+VALUES_MAX, TURNS_MAX, OPERANDS_NEEDED, MESSAGES_MAX = 6, 6, 3, 2
 
 
 class ExecutionWords:
-    """`clients` are by operation. `about` has the texts whose entries to show of a long dict.
-
-    Numbers are rounded, unless that hides a difference in one of the `shown` executions.
-    """
+    """`clients` are by operation. `about` has the texts whose entries to show of a long dict."""
 
     def __init__(
         self,
         record: Record,
         clients: Mapping[str, str],
         about: frozenset[str] = frozenset(),
-        shown: Iterable[Execution] = (),
         room: int = VALUE_ROOM,
         text_room: int = TEXT_ROOM,
     ) -> None:
         self._record, self._clients, self._about = record, clients, about
         self._room, self._text_room = room, text_room
-        self._is_exact = any(hides_a_difference(operands(execution).values()) for execution in shown)
 
     def code(self, statement: SourceStatement) -> tuple[str, ...]:
         lines = self._record.log.source.lines[statement.line - 1 : statement.last_line]
@@ -81,8 +73,9 @@ class ExecutionWords:
         step = call.step
         if step.is_start:
             return f"{step.node} {'restarts' if step.kind is StepKind.RESTART else 'starts'}"
-        arguments = ", ".join(self._short(value, ARGUMENT_ROOM) for value in call.arguments.values())
-        called = f"{call.function.name}({arguments})" if call.has_its_start else f"{step.method}(...)"
+        called = call_text(call, partial(self._short, room=ARGUMENT_ROOM))
+        if not call.has_its_start:
+            called = f"{step.method}(...)"
         if step.kind is StepKind.ASKED:
             return f"kvlab asks {step.node}: {called}"
         if step.kind is StepKind.BACKGROUND:
@@ -121,7 +114,8 @@ class ExecutionWords:
             return "still waits at the end"
         if _has_no_effect(execution):
             return "no change"
-        return ", ".join(dict.fromkeys(map(self._receivers, execution.sent[:2])))
+        receivers = [*dict.fromkeys(filter(None, map(self._receivers, execution.sent)))]
+        return ", ".join(receivers[:MESSAGES_MAX]) + (", ..." if len(receivers) > MESSAGES_MAX else "")
 
     def values(self, execution: Execution) -> tuple[NamedValue, ...]:
         """Return what an execution has produced, and then what it has used."""
@@ -132,8 +126,9 @@ class ExecutionWords:
         values = dict(sorted(values.items(), key=lambda pair: pair[0] != ""))  # the line's own result first
         results, outcome = [*values], self.outcome(execution)
         known = operands(first) if first is not execution or not execution.is_later_turn else {}
+        needs_all_digits = hides_a_difference(known.values())
         for name, value in sorted(known.items(), key=lambda pair: self._is_obvious(first, *pair)):
-            text = self._short(value)
+            text = (needs_all_digits and as_python(value)) or self._short(value)
             repeats = text == values.get("") or any(result.startswith(name) for result in results)
             is_a_silent_call = name.endswith(")") and (value is None or text == outcome)
             is_needless = self._is_obvious(first, name, value) and bool(values)
@@ -225,35 +220,13 @@ class ExecutionWords:
     def _short(self, value: Any, room: int = 0) -> str:
         room = self._text_room if type(value) is str else room or self._room
         if type(value) is list and len(value) > 1 and value[0] is not UNSEEN and not fits(value, room):
-            return _beginning_of(value, room, self._is_exact)
-        if _has_a_long_dict(value, room) and self._is_about(value):
-            value, room = self._pruned(value, room), PRUNED_ROOM * room
-        return short(value, room, is_exact=self._is_exact)
-
-    def _pruned(self, value: Any, room: int) -> Any:
-        """Of each dict that is too long, keep only the entries that the failure is about."""
-        if type(value) is tuple:
-            return tuple(self._pruned(part, room) for part in value)
-        if type(value) is not dict or fits(value, room):
-            return value
-        entries = {
-            key: self._pruned(part, room) for key, part in value.items() if self._is_about((key, part))
-        }
-        return entries if len(entries) == len(value) else {UNSEEN: UNSEEN} | entries
-
-    def _is_about(self, value: Any) -> bool:
-        return any(type(leaf) is str and leaf in self._about for leaf in leaves(value))
+            return _beginning_of(value, room)
+        return short(value, room, self._about)
 
 
-def _has_a_long_dict(value: Any, room: int) -> bool:
-    if type(value) is tuple:
-        return any(_has_a_long_dict(part, room) for part in value)
-    return type(value) is dict and not fits(value, room)
-
-
-def _beginning_of(entries: list[Any], room: int, is_exact: bool) -> str:
+def _beginning_of(entries: list[Any], room: int) -> str:
     """Of a long list in a variable, the first entries say more than the last ones."""
-    texts = [short(entry, room, is_exact=is_exact) for entry in entries[:room]]
+    texts = [short(entry, room) for entry in entries[:room]]
     while len(texts) > 1 and len(", ".join(texts)) > room - len(", ..."):
         texts.pop()
     return f"[{', '.join(texts)}{', ...' if len(texts) < len(entries) else ''}]"
@@ -279,8 +252,9 @@ def _names_its_row(execution: Execution) -> bool:
     """Return whether the line itself says what it has changed, with a key that its heading shows."""
     if _assigned_row(execution.statement) is None or len(execution.changes) != 1:
         return False
-    key = execution.changes[0].variable.key
-    return type(key) is str and key in execution.call.root.arguments.values()
+    change = execution.changes[0]
+    key, is_set = change.variable.key, change.variable.is_saved and change.new is not MISSING
+    return is_set and type(key) is str and key in execution.call.root.arguments.values()
 
 
 def _has_no_effect(execution: Execution) -> bool:

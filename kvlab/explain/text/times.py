@@ -65,17 +65,16 @@ def _with_unit(count: str, name: str) -> str:
     return f"{count} {name}"
 
 
-def time_of_day(number: float, *, is_exact: bool = False) -> str:
+def time_of_day(number: float) -> str:
     """Write what a clock shows as ms from T, the start of the run: T+80, or T+1d+80. "" if it's no time.
 
-    This doesn't round to a unit, because the reader has to see which of two timestamps is larger.
+    This rounds only to a microsecond, because the reader has to see which of two timestamps is larger.
     """
     since_ms = number - START_MS
     if not abs(since_ms) < TIME_OF_DAY_WITHIN_MS:  # also for nan
         return ""
-    digits = 3 if is_exact else 0
     if abs(since_ms) < NEAR_MS:
-        return f"T{since_ms:+.{digits}f}"
+        return f"T{round(since_ms, 3):+z.9g}"
     splits = ((round(since_ms / unit_ms), unit_ms, name) for unit_ms, _, _, name in _UNITS)
     count, unit_ms, name = next(split for split in splits if abs(since_ms - split[0] * split[1]) < NEAR_MS)
-    return f"T{count:+}{name}{since_ms - count * unit_ms:+.{digits}f}"
+    return f"T{count:+}{name}{round(since_ms - count * unit_ms, 3):+z.9g}"

@@ -16,9 +16,9 @@ from kvlab.explain.events.selection import Recording, key_of
 from kvlab.explain.excerpt import all_client_names, client_names
 from kvlab.explain.recording.steps import Call, Execution
 from kvlab.explain.text.executions import ExecutionWords
+from kvlab.explain.text.words import CHARACTERS_MAX, full_text
 from kvlab.game.own_code.debugger.line_values import ROOM, CallValues, one_pass
 from kvlab.game.own_code.debugger.menus import Choices, Menus
-from kvlab.game.own_code.debugger.value_repr import CHARACTERS_MAX, full_text
 from kvlab.game.own_code.debugger.variables import VariableLists
 from kvlab.game.view_model import LineValues, Menu, ServerVariables, VariableGroup
 from kvlab.text.cells import without_controls
@@ -43,7 +43,7 @@ class DebugSession:
         self._marked = self._index.suspects[:MARKED_MAX]
         self._clients = all_client_names(findings) if findings else client_names(record, None)
         about = frozenset({self._key, getattr(found and found.violation, "peer", "")})
-        self._values = CallValues(ExecutionWords(record, self._clients, about, self._marked, ROOM, ROOM), ())
+        self._values = CallValues(ExecutionWords(record, self._clients, about, ROOM, ROOM), ())
         self._variables = VariableLists(record, self._key, self._state)
         self._menus = Menus(record.log, self._key, self._index)
         self._choices: Choices | None = None

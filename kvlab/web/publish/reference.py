@@ -32,9 +32,8 @@ from kvlab.errors import listed
 from kvlab.explain import excerpt
 from kvlab.explain.analysis import line_ranking
 from kvlab.explain.recording import record, value_snapshots
-from kvlab.explain.text import report
+from kvlab.explain.text import report, words
 from kvlab.explain.text.rows import COLUMNS
-from kvlab.game.own_code.debugger import value_repr
 from kvlab.grade.uploads import archives
 from kvlab.lab.drivers import replay
 from kvlab.script import token_reader
@@ -425,7 +424,7 @@ def debugger_limits() -> Iterator[str]:
             f"you see the last {value_snapshots.LAST_ENTRIES} entries, and `...` for the rest",
         ),
         ("nesting depth of one value", f"{value_snapshots.DEPTH_MAX}", "you see `...` for the deeper parts"),
-        ("characters of one value", f"{value_repr.CHARACTERS_MAX:,}", "you see the beginning"),
+        ("characters of one value", f"{words.CHARACTERS_MAX:,}", "you see the beginning"),
         ("depth of calls", f"{record.DEPTH_MAX}", left_out),
         ("lines that have run", f"{record.EXECUTIONS_MAX * effort.work:,}", left_out),
     )

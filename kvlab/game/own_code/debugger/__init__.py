@@ -4,5 +4,5 @@ controller.py   keeps the current place, and carries out commands
 run_index.py    finds the places to go to: events, the report's lines, and the calls that a line begins
 line_values.py  chooses the values next to the code
 menus.py        lists methods and calls
-variables.py    lists what a server has, with value_repr.py
+variables.py    lists what a server has
 """

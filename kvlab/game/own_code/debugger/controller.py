@@ -77,9 +77,7 @@ class Debugger:
         self._events = [one.stop.place._replace(text=without_controls(sentence_of(one))) for one in events]
         violation = run.found.violation if run.found else None
         about = frozenset({findings.place.key, getattr(violation, "peer", "")})
-        self._words = ExecutionWords(
-            findings.record, all_client_names(findings), about, index.suspects, ROOM, ROOM
-        )
+        self._words = ExecutionWords(findings.record, all_client_names(findings), about, ROOM, ROOM)
         self._values = CallValues(self._words, index.suspects)
         self._variables = VariableLists(findings.record, findings.place.key, self._state)
         self._menus = Menus(findings.record.log, findings.place.key, index)

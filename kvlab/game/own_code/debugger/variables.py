@@ -15,9 +15,8 @@ from kvlab.explain.recording import value_snapshots
 from kvlab.explain.recording.record import Record
 from kvlab.explain.recording.steps import LOG, Assignment, Variable
 from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, Field, changed_part, leaves
-from kvlab.explain.text.words import name_of, short
+from kvlab.explain.text.words import full_text, name_of, short
 from kvlab.game.own_code.debugger.line_values import locals_after
-from kvlab.game.own_code.debugger.value_repr import full_text
 from kvlab.game.view_model import ServerVariables, VariableGroup
 from kvlab.text.cells import without_controls
 from kvlab.trace.events import NodeLeft

@@ -8,6 +8,7 @@ from kvlab.explain.recording import execution_log, record
 from kvlab.explain.recording.source_index import index_of
 from kvlab.explain.recording.steps import CallEnd
 from kvlab.explain.text.executions import ExecutionWords
+from kvlab.explain.text.words import call_as_python
 
 GET = """
     async def get(self, key):
@@ -81,6 +82,54 @@ def test_a_condition_on_one_line_with_its_body_claims_no_outcome(annotated):
         if value: count = 1
     """)
     assert lines == [("if value: count = 1", "", {"count": "1"})]
+
+
+@pytest.mark.parametrize(("body", "outcome"), [("...", "True"), ("'later'", "True"), ("count: int", "")])
+def test_a_true_condition_whose_body_does_nothing_is_not_false(annotated, body, outcome):
+    lines = annotated(f"    async def put(self, key, value):\n        if key:\n            {body}")
+    assert lines[0][1] == outcome
+
+
+def test_an_equal_value_of_another_type_or_at_another_place_is_a_change(annotated):
+    lines = annotated("""
+    async def put(self, key, value):
+        self.disk.update(k=1, other=1)
+        self.disk[key] = True
+        self.disk[key] = self.disk.pop(key)
+    """)
+    assert [line[1:] for line in lines[1:]] == [("", {"": "True"}), ("", {"disk['k']": "True"})]
+
+
+@pytest.mark.parametrize("clock", ["self.now()", "self.now() / 1000", "self.uptime()"])
+@pytest.mark.parametrize("step", [0.001, 0.0002])
+def test_two_times_that_a_line_compares_look_different(annotated, clock, step):
+    lines = annotated(f"""
+    async def put(self, key, value):
+        old = float(round({clock}))
+        new = old + {step}
+        assert new > old
+    """)
+    assert lines[2][2]["new"] != lines[2][2]["old"]
+
+
+def test_a_lookup_after_a_pop_does_not_get_the_popped_value(annotated):
+    lines = annotated("""
+    async def put(self, key, value):
+        counts = {key: 3}
+        total = counts.pop(key) + counts.get(key, 1)
+    """)
+    assert lines[1][2] == {"": "4", "counts": "{}"}
+
+
+def test_a_call_is_written_so_python_would_pass_the_same_arguments(recorded):
+    methods = """
+    async def put(self, key, value):
+        merge(key, 1, 2, need=3, late=True)
+        merge(self, need=0)
+        merge(print, need=0)
+    """
+    calls = recorded(methods, before="def merge(first, *more, need, **how):\n  pass").log.calls
+    assert [*map(call_as_python, calls[1:4])] == ["merge('k', 1, 2, need=3, late=True)", None, None]
 
 
 def test_a_loop_has_an_execution_for_each_turn_and_one_for_its_end(annotated):
@@ -191,7 +240,7 @@ def test_looking_runs_none_of_the_readers_methods(annotated):
     """,
         before=spy,
     )
-    assert lines[2][1:] == ("True", {"spy.count": "3", "spy": "Spy(3)"})
+    assert lines[2][1:] == ("True", {"spy.count": "3", "spy": "Spy(count=3)"})
 
 
 WALKS = """

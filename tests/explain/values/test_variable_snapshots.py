@@ -1,7 +1,7 @@
 """The values of a node's variables are copied, searched, compared and written in a few characters."""
 
 import sys
-from collections import deque
+from collections import defaultdict, deque
 from enum import Enum
 
 import pytest
@@ -9,7 +9,7 @@ import pytest
 from kvlab.design.disk.serialize import MODULE
 from kvlab.explain.recording.steps import Assignment, Variable
 from kvlab.explain.recording.value_snapshots import MISSING, PARTS_MAX, contains, copied, copy_of, smaller
-from kvlab.explain.text.words import arguments, short
+from kvlab.explain.text.words import arguments, as_python, short
 from kvlab.world.sim import START_MS
 
 
@@ -71,13 +71,13 @@ def nested(depth):
         (MISSING, "nothing"),
         (None, "None"),
         (True, "True"),
-        (0.12345, "0.123"),
-        (99.94, "99.9"),
-        (100.0, "100"),
-        (1234.5678, "1235"),
+        (0.12345, "0.12345"),
+        (100.0, "100.0"),
+        (1192320000.033, "1192320000.033"),
+        (START_MS + 33.001, "T+33.001"),
         (9_999_999, "9999999"),
         (10_000_000, "10000000"),
-        (1 << 20_000, "<int>"),
+        (1 << 20_000, "<an int of 20,001 bits>"),
         (START_MS - 5, "T-5"),
         (START_MS + 999_999, "T+999999"),
         (START_MS + 10**10, f"{START_MS + 10**10:.0f}"),
@@ -87,30 +87,44 @@ def nested(depth):
         ((1,), "(1,)"),
         ([1], "[1]"),
         (deque([1, 2]), "[1, 2]"),
-        ({8, 1}, "{1, 8}"),
+        ({("n5", count) for count in range(14)}, "{..., ('n5', 11), ('n5', 12), ('n5', 13)}"),
         ({"k": (1, "a")}, "{'k': (1, 'a')}"),
         (["a" * 15] * 2, f"['{'a' * 15}', '{'a' * 15}']"),
         (["a" * 16, "b" * 16], f"[..., '{'b' * 16}']"),
         (["a" * 40], f"['{'a' * 32}...]"),
         (tuple(range(1_000_000, 1_000_006)), "(..., 1000002, 1000003, 1000004, 1000005)"),
         (("a" * 16, "b" * 16), f"('{'a' * 16}', '{'b' * 16}')"),
-        (Cart("milk"), "Cart(['milk'])"),
-        (Slotted(), "Slotted(3)"),
+        (Cart("milk"), "Cart(items=['milk'])"),
+        (Slotted(), "Slotted(count=3)"),
         (Role.LEADER, "Role.LEADER"),
-        (MoreSlots(), "MoreSlots(3, 'milk')"),
-        (Touchy(), "Touchy('milk')"),
+        (MoreSlots(), "MoreSlots(count=3, item='milk')"),
+        (Touchy(), "Touchy(item='milk')"),
         (ValueError("no", 1), "ValueError('no', 1)"),
-        (Tagged("milk"), "Tagged(['milk'], 'new')"),
+        (Tagged("milk"), "Tagged(entries=['milk'], tag='new')"),
         (list(range(PARTS_MAX)), "[..., 993, 994, 995, 996, 997, 998, 999]"),
         (dict.fromkeys(range(PARTS_MAX), 0), "{..., 996: 0, 997: 0, 998: 0, 999: 0}"),
         (set(range(PARTS_MAX)), "{...}"),
-        ({Cart(), Cart()}, "{..., Cart([])}"),
+        ({Cart(), Cart()}, "{...}"),
         (nested(7), "[[[[[[...]]]]]]"),
     ],
     ids=range(38),
 )
 def test_value_is_written_as_in_python_but_short(value, text):
     assert short(copied(value)) == text
+
+
+def test_a_long_dict_keeps_the_entries_that_matter_in_their_places():
+    carts = {f"cart:{number}": "milk" for number in range(9)}
+    text = short(carts, about=frozenset({"cart:0", "cart:4"}))
+    assert text == "{'cart:0': 'milk', ..., 'cart:4': 'milk', ...}"
+
+
+def test_a_value_that_no_call_would_make_again_has_no_python():
+    others = [Cart("milk"), Slotted(), Tagged("milk"), object(), defaultdict(lambda: 0), 1 << 20_000, MISSING]
+    assert {as_python(copied([value])) for value in others} == {None}
+    assert (
+        as_python(copied([Role.LEADER, float("-inf"), 2**2000])) == f"[Role.LEADER, float('-inf'), {2**2000}]"
+    )
 
 
 def test_single_argument_has_no_comma():
