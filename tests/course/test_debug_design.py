@@ -72,6 +72,16 @@ def test_debugger_shows_the_usual_report_and_stops_in_its_call() -> None:
     assert "isn't noted in your progress" in end
 
 
+def test_debugger_stops_before_the_line_of_the_report_has_run() -> None:
+    text = COPIES.replace("return value", "return self.store.pop(key) and 'eggs'")
+    assert debug(text, "p key in self.store", "q")[1] == "True\n"
+
+
+def test_continue_after_a_breakpoint_runs_up_to_the_next_one() -> None:
+    stop = debug(with_breakpoint(WRONG, "others = "), "tbreak 12", "c", "q")[2]
+    assert stop.endswith("-> self.store[key] = value\n")
+
+
 def test_debugger_stops_at_an_error_in_the_turn_that_raises_it() -> None:
     loop = "for turn in range(5):\n            value = 1 / (3 - turn)"
     start, turn, _ = debug(COPIES.replace("return value", loop), "p turn", "q")

@@ -121,7 +121,8 @@ class ReplayDebugger(NodeDebugger):
         if self.target is None:
             super().set_continue()
         else:
-            self.stopframe, self.returnframe = self.botframe, None
+            assert self.botframe is not None
+            self.set_next(self.botframe)  # that frame isn't the reader's, so it never stops
 
     def show_print(self, event: events.AnyEvent) -> None:
         """Before the first stop, the prints stand above the report already."""

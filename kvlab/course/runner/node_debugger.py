@@ -45,7 +45,9 @@ class NodeDebugger(Debugger):
     def follow(self, frame: FrameType, reason: str) -> None:
         """Stop at the next event of this call."""
         self._call, self._reason = self._own_frames(frame), reason
-        self.set_step()
+        bottom = self.botframe
+        self.reset()  # in newer Pythons, `set_step` would pass the line that is about to run
+        self.botframe = bottom
 
     def _own_frames(self, frame: FrameType) -> list[FrameType]:
         return [one for one, _ in walk_stack(frame) if one.f_code.co_filename == self._file]
