@@ -190,7 +190,7 @@ class Guard:
 
     def _tick(self, _: int, frame: FrameType | None) -> None:
         stack = [one for one, _ in walk_stack(frame)][::-1]  # the outermost first
-        if any(one.f_globals.get("__name__") == "bdb" for one in stack):  # a debugger waits for a person
+        if any(map(_is_a_debuggers_pause, stack)):
             self._seen, self._ticks = [], 0
             return
         self._passed_s += self._tick_s
@@ -224,6 +224,14 @@ class Guard:
         if self._ticks >= TICKS_MAX + self._extra_ticks:
             self._seen, self._ticks, self.has_ended_a_call = [], 0, True
             raise self._error(stuck.f_code.co_filename, line_now(stuck))
+
+
+def _is_a_debuggers_pause(frame: FrameType) -> bool:
+    """Recognize pdb, and pydevd, which is inside the debuggers of VS Code and PyCharm.
+
+    The other functions of pydevd don't count, because they also run during an endless loop.
+    """
+    return frame.f_globals.get("__name__") == "bdb" or frame.f_code.co_name == "do_wait_suspend"
 
 
 def _workload_of(frames: Sequence[FrameType]) -> Workload:
