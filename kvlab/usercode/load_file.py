@@ -17,7 +17,7 @@ from types import CodeType, ModuleType
 
 from kvlab import errors
 from kvlab.text.textfile import read_text, source_of
-from kvlab.world.print_capture import with_own_logging
+from kvlab.usercode.own_logging import with_own_logging
 
 NEW_SYNTAX = re.compile(r"""f-string|\b[ft]["']|\btype \w+.*=|\b(def|class) \w+\[|\bexcept [^(]+,""")
 """What Python 3.12 to 3.14 have added: quotes in f-strings, t-strings, type parameters, and `except A, B`."""

@@ -3,13 +3,11 @@
 from __future__ import annotations
 
 import io
-import logging
 import sys
 import warnings
 from collections import deque
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager, redirect_stderr, redirect_stdout
-from types import FunctionType, ModuleType
 from typing import Any, TextIO
 
 import msgspec
@@ -218,29 +216,3 @@ def listening(prints: Callable[[], bool], lines: Lines) -> Iterator[None]:
     err: Any = Split(sys.stderr, prints, lines)
     with redirect_stdout(out), redirect_stderr(err):
         yield
-
-
-def with_own_logging(builtins: Mapping[str, Any]) -> dict[str, Any]:
-    """Give one run of a file its own loggers. With Python's, simulated nodes would share their handlers."""
-    own: list[ModuleType] = []  # made at the first import
-
-    def imported(name: str, *rest: Any, **more: Any) -> Any:
-        module = builtins["__import__"](name, *rest, **more)
-        if name == "logging" and not own:
-            own.append(_new_logging())
-        return own[0] if name == "logging" else module
-
-    return {**builtins, "__import__": imported}
-
-
-def _new_logging() -> ModuleType:
-    own, root = ModuleType("logging"), logging.RootLogger(logging.WARNING)
-    root.manager = logging.Manager(root)
-    vars(own).update(vars(logging), root=root, __getattr__=logging.__getattribute__)
-    levels = ("debug", "info", "warning", "error", "exception", "critical")
-    for name in ("basicConfig", "disable", "log", *levels):
-        real = getattr(logging, name)  # the same code, but it finds the new root
-        copy = vars(own)[name] = FunctionType(real.__code__, vars(own), name, real.__defaults__)
-        copy.__kwdefaults__ = real.__kwdefaults__
-    vars(own)["getLogger"] = lambda name=None: root.manager.getLogger(name) if name else root
-    return own

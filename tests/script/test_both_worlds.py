@@ -6,11 +6,13 @@ import logging
 import re
 import subprocess
 import sys
+from contextlib import closing
 from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
 
+import kvlab
 from kvlab import scorecard
 from kvlab.cli import main
 from kvlab.cli.options import config_of
@@ -99,7 +101,17 @@ def test_processes_agree_on_the_order_of_a_set_also_after_a_restart(mine: Path) 
 
 # -- logging -------------------------------------------------------------------------------------
 
+CONFIG = {
+    "version": 1,
+    "handlers": {"screen": {"class": "logging.StreamHandler"}},
+    "root": {"level": "INFO", "handlers": ["screen"]},
+}
 LOGGING = {
+    "a submodule": "import logging.handlers\nlogging.basicConfig(level='INFO')\nsay = logging.info",
+    "dictConfig": f"import logging.config\nlogging.config.dictConfig({CONFIG})\nsay = logging.info",
+    "from a submodule": (
+        f"from logging.config import dictConfig\nfrom logging import info as say\ndictConfig({CONFIG})"
+    ),
     "basicConfig": "import logging\nlogging.basicConfig(level='INFO')\nsay = logging.getLogger('a').info",
     "nothing set up": "from logging import warning as say",
     "a handler": (
@@ -122,13 +134,10 @@ def test_logged_line_is_shown_once_as_a_print_of_its_node(mine: Path, world: str
     assert (logging.root.level, logging.root.handlers) == before
 
 
-@pytest.mark.processes
-def test_process_leaves_pythons_own_root_logger_to_the_design(mine: Path) -> None:
-    top = "import logging.config\nlogging.basicConfig(level='INFO')\nsay = logging.info"
-    mine.write_text(f"{top}\n{DESIGN}{LOGS}", encoding="utf-8")
-    Path("s.scenario").write_text("cluster stage=mine.py nodes=1\nput a 1", encoding="utf-8")
-    said = subprocess.check_output([sys.executable, "-m", "kvlab", "run", "s.scenario"], text=True)
-    assert "n1 prints: INFO:root:KEEP a" in said
+def test_logging_config_of_a_design_leaves_the_callers_handlers_open(mine: Path) -> None:
+    mine.write_text(f"{LOGGING['dictConfig']}\n{DESIGN}{LOGS}", encoding="utf-8")
+    with closing(logging.FileHandler("caller.log")) as handler, kvlab.Cluster(mine, nodes=1):
+        assert handler.stream is not None
 
 
 @pytest.mark.processes
