@@ -1,17 +1,20 @@
 """The functions of `asyncio` that start, limit or combine work, for the tasks of one node.
 
-Where Python's versions differ, these follow 3.13. So a design's run doesn't depend on the version.
+Where Python's versions differ, these follow 3.15, so they do the same on every version.
+
+Deviation: locks and queues are Python's own. docs/node.md says how they differ between versions.
 """
 
 from __future__ import annotations
 
 import asyncio
 import inspect
-from collections.abc import Awaitable, Iterable
+from collections.abc import Awaitable, Iterable, Iterator
 from typing import Any
 
 from kvlab.design.event_loop import NodeLoop, awaited
 from kvlab.design.futures import Future, Outcome, Task
+from kvlab.design.task_group import TaskGroup
 
 UNCHANGED = (
     *("Lock", "Event", "Condition", "Semaphore", "BoundedSemaphore", "Barrier", "BrokenBarrierError"),
@@ -82,11 +85,13 @@ class Asyncio:
 
     async def wait(self, futures: Iterable[asyncio.Future[Any]], **options: Any) -> object:
         self._loop.tasks.count()  # it may take no time, so a loop around it would keep the time from passing
+        if isinstance(futures, Iterator):  # Python 3.11 takes a generator for a coroutine
+            futures = list(futures)
         return await asyncio.wait(futures, **options)
 
     def as_completed(self, works: Iterable[Awaitable[Any]], *, timeout: float | None = None) -> object:
         futures = [self.ensure_future(work) for work in dict.fromkeys(works)]
-        return asyncio.as_completed(futures, timeout=timeout)
+        return AsCompleted(futures, timeout)
 
     async def wait_for(self, fut: Awaitable[Any], timeout: float | None) -> Any:  # noqa: ASYNC109
         if timeout is None or timeout > 0:
@@ -161,6 +166,60 @@ def _error_or_result(future: asyncio.Future[Any]) -> object:
     return future.result() if error is None else error
 
 
+class AsCompleted:
+    """The iterator of `as_completed`. `async for` gets each future, and `for` an awaitable of its result."""
+
+    def __init__(self, futures: list[asyncio.Future[Any]], timeout: float | None) -> None:
+        self._unfinished, self._left = set(futures), len(futures)
+        self._finished: asyncio.Queue[asyncio.Future[Any] | None] = asyncio.Queue()  # None: too late
+        loop = asyncio.get_running_loop()
+        self._timer = None if timeout is None else loop.call_later(timeout, self._expire)
+        for future in futures:
+            future.add_done_callback(self._note_end)
+
+    def __iter__(self) -> AsCompleted:
+        return self
+
+    __aiter__ = __iter__
+
+    def __next__(self) -> Awaitable[Any]:
+        if not self._left:
+            raise StopIteration
+        self._left -= 1
+        return self._next_result()
+
+    async def __anext__(self) -> asyncio.Future[Any]:
+        if not self._left:
+            raise StopAsyncIteration
+        self._left -= 1
+        return await self._next_future()
+
+    async def _next_result(self) -> Any:
+        return (await self._next_future()).result()
+
+    async def _next_future(self) -> asyncio.Future[Any]:
+        try:
+            future = await self._finished.get()
+        except asyncio.CancelledError:
+            self._left += 1
+            raise
+        if future is None:
+            raise TimeoutError
+        return future
+
+    def _note_end(self, future: asyncio.Future[Any]) -> None:
+        if future in self._unfinished:
+            self._unfinished.remove(future)
+            self._finished.put_nowait(future)
+        if not self._unfinished and self._timer is not None:
+            self._timer.cancel()
+
+    def _expire(self) -> None:
+        while self._unfinished:
+            self._unfinished.pop().remove_done_callback(self._note_end)
+            self._finished.put_nowait(None)
+
+
 class Timeout:
     """Cancels the current task at a time of the node's clock, and turns that into a TimeoutError."""
 
@@ -208,23 +267,3 @@ class Timeout:
         assert self._task is not None
         self._expired, self._is_active = True, False
         self._task.cancel()
-
-
-class TaskGroup(asyncio.TaskGroup):
-    """asyncio's own, with the node's loop and its current task."""
-
-    node_loop: NodeLoop
-    _loop: Any
-    _parent_task: Any
-    _entered: bool
-
-    async def __aenter__(self) -> TaskGroup:
-        if self._entered:
-            raise RuntimeError(f"TaskGroup {self!r} has already been entered")
-        self._loop, self._parent_task, self._entered = self.node_loop, self.node_loop.current_task, True
-        return self
-
-    async def __aexit__(self, kind: Any, error: Any, traceback: Any) -> Any:
-        if isinstance(error, Exception | asyncio.CancelledError | None):  # a kill waits for no task
-            return await super().__aexit__(kind, error, traceback)
-        return None

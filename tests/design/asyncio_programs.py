@@ -363,6 +363,76 @@ async def a_task_group_waits_for_all_or_cancels_the_rest(say):
         say(len(errors.exceptions))
 
 
+@program
+async def a_task_group_takes_tasks_only_while_it_runs(say):
+    def add():
+        say(raised(group.create_task, work := after(0, None)))
+        work.close()
+
+    group = asyncio.TaskGroup()
+    add()
+    async with group:
+        pass
+    add()
+    try:
+        async with asyncio.TaskGroup() as group:
+            group.create_task(after(0, KeyError()))
+            await outcome(asyncio.Future())
+            add()
+    except* KeyError:
+        pass
+
+
+@program
+async def wait_takes_a_generator(say):
+    done, _ = await asyncio.wait(asyncio.create_task(after(turns, turns)) for turns in (1, 2))
+    say(len(done))
+
+
+@program
+async def async_for_over_as_completed_yields_the_tasks(say):
+    tasks = [asyncio.create_task(work) for work in (after(9, "slow"), after(1, "fast"))]
+    say([tasks.index(task) async for task in asyncio.as_completed(tasks)])
+    say(await outcome(anext(asyncio.as_completed([asyncio.Future()], timeout=SOON))))
+
+
+@program
+async def as_completed_loses_no_result_to_a_canceled_wait(say):
+    results = asyncio.as_completed([future := asyncio.Future()])
+    say(await outcome(asyncio.wait_for(next(results), SOON)))
+    future.set_result("late")
+    say([await result for result in results])
+
+
+@program
+async def a_timeout_works_after_a_task_group_has_failed(say):
+    async def limited():
+        async with asyncio.timeout(None) as limit:
+            try:
+                async with asyncio.TaskGroup() as group:
+                    group.create_task(after(2, KeyError()))
+            except* KeyError:
+                limit.reschedule(0)
+            await asyncio.Future()
+
+    say(await outcome(limited()))
+
+
+@program
+async def a_canceled_task_group_ends_without_an_error(say):
+    async with asyncio.TaskGroup() as group:
+        task = group.create_task(asyncio.sleep(NEVER))
+        group.cancel()
+        await asyncio.Future()
+    (early := asyncio.TaskGroup()).cancel()
+    async with early:
+        await asyncio.Future()
+    async with asyncio.TaskGroup() as finished:
+        pass
+    finished.cancel()
+    say([task.cancelled(), asyncio.current_task().cancelling()])
+
+
 class Interpreter:
     """Runs a program that is given as nested lists, and notes each step's outcome in the order of time."""
 
@@ -437,6 +507,11 @@ class Interpreter:
                     return await self.run(body, name)
             case ["wait_for", seconds, body]:
                 return await asyncio.wait_for(self.start(body, name), seconds)
+            case ["group", child, body]:  # asyncio would cancel two children in the order of their addresses
+                async with asyncio.TaskGroup() as group:
+                    self.tasks.append(group.create_task(self.run(child, f"{name}a")))
+                    await self.run(body, name)
+                return asyncio.current_task().cancelling()
             case ["gather", return_exceptions, left, right]:
                 parts = self.start(left, f"{name}a"), self.start(right, f"{name}b")
                 results = await asyncio.gather(*parts, return_exceptions=return_exceptions)

@@ -18,6 +18,15 @@ from tests.design.asyncio_programs import NEVER, PROGRAMS, said_by
 WITHOUT_ARGUMENTS = ("raise", "set", "wait", "put", "get", "resolve", "future", "notify", "notified")
 BLOCKS_WITH_A_LIMIT = ("timeout", "wait_for") if sys.version_info >= (3, 12) else ("timeout",)
 """The `wait_for` of Python 3.11 takes more turns of the loop than ours."""
+HAS_OUR_ASYNCIO = sys.version_info >= (3, 15, 1)
+SAID_BY_OUR_ASYNCIO = {
+    "wait_takes_a_generator": [2],
+    "async_for_over_as_completed_yields_the_tasks": [[1, 0], "TimeoutError"],
+    "as_completed_loses_no_result_to_a_canceled_wait": ["TimeoutError", ["late"]],
+    "a_timeout_works_after_a_task_group_has_failed": ["TimeoutError"],
+    "a_canceled_task_group_ends_without_an_error": [[True, 0]],
+}
+"""An older asyncio says something else here. A node says the same on every Python."""
 NEEDS_ITS_LOCK_BACK = [[("with", "condition", [("notified",)])], [("with", "condition", [("wait",)])]]
 """No cancel ends the first task while the second one has the lock."""
 
@@ -32,6 +41,7 @@ def programs(sleeps, limits):
             st.tuples(st.just("with"), st.sampled_from(["lock", "semaphore", "condition"]), body),
             st.tuples(st.sampled_from(BLOCKS_WITH_A_LIMIT), st.sampled_from(limits), body),
             st.tuples(st.just("gather"), st.booleans(), body, body),
+            st.tuples(st.just("group"), body, body) if HAS_OUR_ASYNCIO else st.nothing(),
         )
 
     simple = st.one_of(
@@ -65,7 +75,10 @@ def said_in(cluster, request):
 @pytest.mark.parametrize("world", ["sim", "process"])
 @pytest.mark.parametrize("name", PROGRAMS)
 def test_a_program_says_the_same_as_on_asyncio(clusters, world, name):
-    expected = json.loads(asyncio.run(said_by(name)))
+    if name in SAID_BY_OUR_ASYNCIO and not HAS_OUR_ASYNCIO:
+        expected = SAID_BY_OUR_ASYNCIO[name]
+    else:
+        expected = json.loads(asyncio.run(said_by(name)))
     assert expected
     assert said_in(clusters(world), name) == expected
 
