@@ -6,6 +6,8 @@ from typing import Literal, TypeAlias
 
 import msgspec
 
+from kvlab.debugger.view_model import Diagram, Frame, Menu
+from kvlab.debugger.view_model import Offer as Offer
 from kvlab.game.diagrams import AnySketch
 
 Phase: TypeAlias = Literal[
@@ -132,14 +134,6 @@ class Picture(msgspec.Struct, frozen=True):
     """What a click on a server or its token can choose. The view's offers may have these only in a menu."""
 
 
-class Offer(msgspec.Struct, frozen=True):
-    """An action that the player can choose. `GameController.choose` takes its id."""
-
-    id: str
-    label: str
-    enabled: bool = True
-
-
 class Mark(msgspec.Struct, frozen=True):
     """The result of checking one requirement under one configuration."""
 
@@ -184,62 +178,27 @@ class Defending(msgspec.Struct, frozen=True, kw_only=True):
     legend: str
 
 
-class LineValues(msgspec.Struct, frozen=True):
-    """What stands next to a statement of the call that the debugger shows."""
-
-    line: int
-    last_line: int
-    parts: tuple[str, ...]
-    """Its outcome and its values, the most telling one first."""
-    is_later: bool = False
-    """It runs after the current line."""
-    is_suspect: bool = False
-    """The report counts it among the lines that led to the failure."""
-
-
-class VariableGroup(msgspec.Struct, frozen=True):
-    title: str
-    rows: tuple[str, ...]
-    """Such as "store['cart:42'] = 'milk'"."""
-    is_change: bool = False
-
-
-class ServerVariables(msgspec.Struct, frozen=True):
-    """What one server has at one moment."""
-
-    node: str
-    title: str
-    groups: tuple[VariableGroup, ...]
-
-
-class Menu(msgspec.Struct, frozen=True):
-    title: str
-    offers: tuple[Offer, ...]
-    main: str = ""
-    """The id at which the cursor begins."""
-
-
 class Debugging(msgspec.Struct, frozen=True, kw_only=True):
-    """A place in a recorded run. The view's picture has the servers there, and the event's sentence."""
+    """A place in a recorded run."""
 
     verdict: str
     """What went wrong in this run, or that nothing did."""
     place: str
     """Such as "event 3 of 9, 58 ms"."""
-    key: str = ""
-    """The key whose values the cards show."""
-    call: str = ""
-    """Who has begun the call that the line belongs to. "": the event has run no line."""
-    function: tuple[int, int] = (0, 0)
-    """The first and the last line of the function that runs."""
-    values: tuple[LineValues, ...] = ()
-    variables: ServerVariables | None = None
+    frame: Frame
+    diagram: Diagram
+    is_diagram_open: bool = False
+    """It takes the place of the code, as it always does for an event without a line."""
     shows_variables: bool = False
     """They take the place of the code, and are uncut."""
     menu: Menu | None = None
     """It takes the place of the code."""
     commands: tuple[Offer, ...] = ()
     """To choose one that isn't enabled only makes the view's `notice` say why."""
+
+    @property
+    def shows_diagram(self) -> bool:
+        return self.is_diagram_open or not self.frame.line
 
     @property
     def offers(self) -> tuple[Offer, ...]:
@@ -265,7 +224,7 @@ class View(msgspec.Struct, frozen=True, kw_only=True):
     defense: Defending | None = None
     """It stands in for the picture's servers and customers."""
     debugging: Debugging | None = None
-    """Only the terminal's debugger has it. It stands in for the goal, the banner and the tools."""
+    """Only the terminal's debugger has it. It stands in for the picture, goal, banner and tools."""
     fault_models: tuple[FaultModel, ...] = ()
     outcome: Outcome = ""
     """For the player, whether they attack or defend."""

@@ -46,13 +46,21 @@ def can(play, command):
 
 def events_of(play):
     """Go to the first event, and return the view of each."""
-    while can(play, "previous event"):
+    rows, views = play.view().debugging.diagram.rows, []
+    for _ in rows:
         play.choose("previous event")
-    views = [play.view()]
-    while can(play, "next event"):
-        play.choose("next event")
+    for _ in rows:
+        play.choose("next event" if views else "")  # any choice clears the notice
         views.append(play.view())
     return views
+
+
+def wrong_replies(view):
+    return [row for row in view.debugging.diagram.rows if row.is_wrong and row.kind == "reply"]
+
+
+def copies(view):
+    return [server.copy for server in view.debugging.frame.servers]
 
 
 class Session:
@@ -86,7 +94,7 @@ class Session:
     def at(self):
         """The node, and the code of its line."""
         view = self.view
-        return view.picture.ran.node, text_of(view, view.picture.ran.line)
+        return view.debugging.frame.node, text_of(view, view.debugging.frame.line)
 
     @property
     def entries(self):
@@ -95,18 +103,23 @@ class Session:
     @property
     def values(self):
         view = self.view
-        return {text_of(view, one.line): one for one in view.debugging.values}
+        return {text_of(view, one.line): one for one in view.debugging.frame.values}
 
     def variables(self, node):
         """Return the rows of each group."""
         self.do("variables")
-        while (variables := self.view.debugging.variables).node != node:
-            self.do("next server")
+        shown = [self.do("next server").view.debugging.frame.variables for _ in range(3)]
+        (variables,) = [one for one in shown if one.node == node]
         self.do("close")
         return {group.title: group.rows for group in variables.groups}
 
     def events(self):
         return events_of(self.play)
+
+    def event(self, words=""):
+        """Go to the last event whose sentence has these words."""
+        matches = [words in view.debugging.frame.said for view in reversed(self.events())]
+        return self.do(*["previous event"] * matches.index(True))
 
     def can(self, command):
         return can(self.play, command)

@@ -12,8 +12,7 @@ from kvlab.fuzz.pipeline import find_counterexample
 from kvlab.fuzz.search import hurried, search
 from kvlab.game.own_code.check_playback import CheckController, FailureController
 from kvlab.script.parse import parse
-from tests.game.debugging import events_of
-from tests.game.repairing import wrong_errands
+from tests.game.debugging import copies, events_of, wrong_replies
 from tests.mydb.edits import edited
 
 READS_ALONE = {'self.call("n1", self.read, key)': "self.read(key)"}
@@ -39,22 +38,21 @@ def design(tmp_path):
 
 
 def marked_line(view):
-    return "".join(word.text for word in view.code.lines[view.picture.ran.line - 1])
+    return "".join(word.text for word in view.code.lines[view.debugging.frame.line - 1])
 
 
 def test_scenario_ends_at_its_first_failure(design):
     *_, last = events_of(FailureController(design(READS_ALONE), parse(RUN), "My run"))
     assert (last.title, last.outcome) == ("My run", "loss")
-    assert "gets nothing from n2" in last.picture.said
-    assert [card.values for card in last.picture.servers] == [("milk",), (), ()]
+    assert "gets nothing from n2" in last.debugging.frame.said
+    assert copies(last) == ["milk", "no copy", "no copy"]
     assert "self.read(key)" in marked_line(last)
 
 
 def test_request_without_an_answer_is_marked_as_wrong(design):
     file = design({'self.call("n1", self.read, key)': "self.sleep(10**9)"})
-    *before, last = events_of(FailureController(file, parse(RUN), ""))
-    assert (last.picture.ran, len(wrong_errands(last))) == (None, 1)
-    assert not any(map(wrong_errands, before))
+    *_, last = events_of(FailureController(file, parse(RUN), ""))
+    assert (last.debugging.frame.line, len(wrong_replies(last))) == (0, 1)
 
 
 def test_scenario_that_passes_now_is_not_called_a_failure(design):
@@ -73,10 +71,10 @@ def test_scenario_that_passes_now_is_not_called_a_failure(design):
 )
 def test_crash_ends_at_its_node_and_its_line(design, edits):
     views = events_of(FailureController(design(edits), parse(RUN), ""))
-    (last,) = [view for view in views if "crashes" in view.picture.said]
+    (last,) = [view for view in views if "crashes" in view.debugging.frame.said]
     assert (last.outcome, "ZeroDivisionError" in last.debugging.verdict) == ("loss", True)
     assert "1 / 0" in marked_line(last)
-    assert last.picture.ran.node == "n1"
+    assert last.debugging.frame.node == "n1"
 
 
 def test_node_that_cannot_start_has_no_run(design):
@@ -99,7 +97,7 @@ def test_check_that_crashes_plays_until_the_error_is_fixed(tmp_path):
     (check,) = run_checks(of.project, file, only=[of.project.bad_day])
     assert (check.outcome, check.has_a_run) == (CheckOutcome.RAISED, True)
     view = CheckController(of, file.read_text(encoding="utf-8"), check).view()
-    assert (view.outcome, view.picture.ran.line) == ("loss", check.failure.line)
+    assert (view.outcome, view.debugging.frame.line) == ("loss", check.failure.line)
     with pytest.raises(UserError, match="changed"):
         CheckController(of, of.project.solution_file.read_text(encoding="utf-8"), check)
 

@@ -1,15 +1,14 @@
 """The debugger's rules: where each command leads, and which values it shows there."""
 
 import re
-from functools import partial
 
 import pytest
 
 from kvlab.course.exercise_interface import exercise
 from kvlab.course.projects.run_checks import run_checks
+from kvlab.debugger.menus import PAGE
 from kvlab.explain.text.client_names import OUR_NAMES
 from kvlab.game.own_code.check_playback import CheckController
-from kvlab.game.own_code.debugger.menus import PAGE
 from tests.game.debugging import COUNTS, STALE, Session
 from tests.mydb.edits import edited
 
@@ -19,16 +18,17 @@ STORES, READS = "self.store[key] = value", "found = self.store.get(key)"
 
 @pytest.fixture
 def debug(tmp_path):
-    return partial(Session, tmp_path)
+    """Begin at the last event, whichever line the report puts first."""
+    return lambda *edits, **lines: Session(tmp_path, *edits, **lines).event()
 
 
-def test_it_opens_on_the_first_line_of_the_report_and_n_visits_the_others(debug):
-    session = debug()
-    assert (session.at, session.view.outcome) == (("n1", "return found"), "loss")
-    assert session.values["return found"].parts == ("'milk'",)
-    visited = [session.do("suspect line").at for _ in range(20)]
-    assert {("n1", STORES), ("n1", READS), ("n1", "return found")} <= {*visited}
-    assert all(session.do("suspect line").values[session.at[1]].is_suspect for _ in range(20))
+def test_it_opens_on_a_marked_line_and_n_goes_round_all_of_them(tmp_path):
+    session = Session(tmp_path)
+    first = session.view.debugging.frame
+    visited = [session.do("suspect line").view.debugging.frame for _ in range(20)]
+    assert first in visited[1:]
+    assert first != visited[0]
+    assert all(one.is_suspect for frame in visited for one in frame.values if one.line == frame.line)
 
 
 def test_events_go_forward_in_time_and_back_the_same_way(debug):
@@ -42,18 +42,44 @@ def test_events_go_forward_in_time_and_back_the_same_way(debug):
     assert [session.do("previous event").view for _ in views[1:]] == views[-2::-1]
 
 
-def test_event_without_a_line_shows_only_the_servers(debug):
-    session = debug()
-    session.do(*["previous event"] * sum(not view.picture.servers[2].up for view in session.events()[:-1]))
-    view = session.view
-    assert (view.picture.ran, [card.up for card in view.picture.servers]) == (None, [True, True, False])
+def test_request_stops_at_its_def_and_a_message_before_its_line_has_ended(debug):
+    session = debug().event("writes 'bread'")
+    assert (session.at[1], session.can("follow")) == ("async def put(self, key, value):", False)
+    assert session.do("next line").at == ("n1", COUNTS)
+    assert (session.do("next event").at[1], session.values[SENDS].is_later) == (SENDS, True)
+    assert (session.do("next line").at[1], session.values[SENDS].is_later) == (SENDS, False)
+
+
+def test_diagram_opens_at_any_line_and_stays_until_you_ask_for_a_line(debug):
+    session = debug().call("counted")
+    before = session.view
+    assert (before.debugging.shows_diagram, session.do("diagram").view.debugging.shows_diagram) == (
+        False,
+        True,
+    )
+    assert session.do("diagram").view == before
+    assert all(view.debugging.shows_diagram for view in session.do("diagram").events())
+    assert not session.do("suspect line").view.debugging.shows_diagram
+
+
+def test_run_in_which_nothing_happens_still_opens(debug):
+    assert debug(lines="wait 1ms\n").call("__init__").at[0] == "n1"
+
+
+def test_event_without_a_line_shows_the_diagram(debug):
+    session = debug().event("n3 is killed")
+    debugging = session.view.debugging
+    assert (debugging.shows_diagram, [one.trouble for one in debugging.frame.servers]) == (
+        True,
+        ["", "", "dead"],
+    )
     assert not any(map(session.can, ("next line", "previous line", "follow", "to the caller")))
 
 
 def test_from_a_line_between_two_events_each_key_leads_to_its_neighbor(debug):
     session = debug().do("previous line")
     count = len(debug().events())
-    assert session.view.debugging.place.endswith(f"before event {count} of {count}")
+    assert session.view.debugging.place.endswith(f"after event {count - 1} of {count}")
     assert session.do("previous event").view.debugging.place.endswith(f", event {count - 1} of {count}")
     assert session.call("get").do("next event").view.debugging.place.endswith(f", event {count} of {count}")
 
@@ -61,9 +87,8 @@ def test_from_a_line_between_two_events_each_key_leads_to_its_neighbor(debug):
 def test_lines_go_through_each_turn_of_a_loop_in_both_directions(debug):
     session = debug().call("get")
     assert session.do("previous line").view.notice
-    forward = [session.at]
-    while session.can("next line"):
-        forward.append(session.do("next line").at)
+    forward = [session.at, *(session.do("next line").at for _ in range(9))]
+    assert not session.can("next line")
     assert " ".join(code.split()[0] for _, code in forward) == "found for if found for if for if for return"
     assert [session.do("previous line").at for _ in forward[1:]] == forward[-2::-1]
 
@@ -113,7 +138,7 @@ def test_spawned_method_leads_back_to_its_line(debug):
 
 def test_helper_returns_before_its_caller_assigns(debug):
     session = debug().call("put").do("follow", "next line")
-    assert session.view.debugging.call.endswith("put('cart', 'milk') > counted")
+    assert session.view.debugging.frame.call.endswith("put('cart', 'milk') > counted")
     assert session.variables("n2")["Attributes"] == ("self.writes = {'all': 1, 'none': 0}",)
     assert session.do("next line").at == ("n2", COUNTS)
     assert session.variables("n2")["Changed while line 9 ran"] == (
@@ -139,7 +164,7 @@ def test_each_of_many_calls_can_be_reached_and_those_of_the_key_have_their_own_l
     assert len(session.pick("Only the calls about").entries) == 2
     session.do("close").pick("The first calls")
     calls = []
-    while True:
+    for _ in range(5):
         calls += [entry for entry in session.entries if "put(" in entry]
         if not any("Later calls" in entry for entry in session.entries):
             break
@@ -160,6 +185,11 @@ def test_variables_of_each_server_go_back_in_time(debug):
     )
 
 
+def test_true_over_a_one_is_a_change(debug):
+    session = debug({COUNTS: "self.writes = {'all': 5, 'none': False}"}).call("put")
+    assert "self.writes['none'] = False (line 9)" in session.variables("n2")["Changed while line 9 ran"]
+
+
 def test_variable_has_the_value_that_the_current_line_gave_it(debug):
     assert debug().call("get").variables("n1")["Variables of get"] == ("key = 'cart'", "found = None")
 
@@ -170,21 +200,21 @@ def test_large_disk_has_the_rows_of_the_key_first_and_is_cut_only_next_to_the_co
     variables = session.variables("n1")
     assert (variables["Saved about 'cart'"], len(variables["self.disk"])) == (("store['cart'] = 'milk'",), 20)
     assert variables["self.disk.log"] == ("disk.log = [1]",)
-    brief = {group.title: group.rows for group in session.view.debugging.variables.groups}
+    brief = {group.title: group.rows for group in session.view.debugging.frame.variables.groups}
     assert brief["self.disk"][-1] == "and 12 more"
     assert "Saved about 'cart'" not in debug().variables("n1")
 
 
 def test_dead_server_has_only_what_it_has_saved(debug):
     session = debug().do("variables")
-    titles = [session.do("next server").view.debugging.variables.title for _ in range(3)]
+    titles = [session.do("next server").view.debugging.frame.variables.title for _ in range(3)]
     assert ["dead" in title for title in titles] == [False, True, False]
     variables = session.do("close").variables("n3")
     assert (variables["self.store"], variables["Attributes"]) == (("store['cart'] = 'milk'",), ("(empty)",))
 
 
 def test_server_without_a_change_in_this_line_shows_its_last_one(debug):
-    ((title, rows), *_) = debug().variables("n1").items()
+    (_, (title, rows), *_) = debug().variables("n1").items()  # the line's own values come first
     assert (title.startswith("Last change"), rows[-1]) == (True, "self.count = 1 (line 9)")
 
 
@@ -223,15 +253,15 @@ def test_methods_say_if_calls_were_left_out(debug, monkeypatch):
     assert "get line 19 ran, but isn't recorded" in entries
 
 
-def test_run_that_passes_begins_at_its_start_and_has_no_suspect(debug):
-    session = debug(lines="put cart milk via n2\nexpect get cart via n1 = milk\n")
+def test_run_that_passes_begins_at_its_start_and_has_no_suspect(tmp_path):
+    session = Session(tmp_path, lines="put cart milk via n2\nexpect get cart via n1 = milk\n")
     assert (session.view.outcome, session.can("previous event")) == ("win", False)
     assert not session.can("suspect line")
     assert session.call("keep").at[1] == STORES
 
 
-def test_crash_opens_on_its_line(debug):
-    session = debug({STORES: "self.store[key] = value / 0"})
+def test_crash_opens_on_its_line(tmp_path):
+    session = Session(tmp_path, {STORES: "self.store[key] = value / 0"})
     assert session.values[session.at[1]].parts[0] == "raises TypeError"
 
 
@@ -258,9 +288,9 @@ def test_failed_check_opens_on_the_line_and_the_values_of_its_report(tmp_path, c
     check = next(check for check in run_checks(of.project, file) if not check.passed)
     found, text = check.failure.counterexample, file.read_text(encoding="utf-8")
     view = CheckController(of, text, check).view()
-    assert (view.picture.ran.line, view.debugging.verdict) == (found.first_line.number, found.headline)
+    assert (view.debugging.frame.line, view.debugging.verdict) == (found.first_line.number, found.headline)
     assert repr(view).count(repr(found.headline)) == 1
-    (values,) = [one for one in view.debugging.values if one.line == found.first_line.number]
+    (values,) = [one for one in view.debugging.frame.values if one.line == found.first_line.number]
     assert all(value.text[-20:] in " ".join(values.parts) for value in found.first_line.values[:1])
 
 
@@ -273,7 +303,6 @@ def test_clients_have_the_names_that_they_have_in_the_report(tmp_path):
         seen += repr(play.view())
         play.choose("previous event")
     told = repr(check.failure.counterexample)
-    assert "a customer" in told
     assert {*re.findall(r"\w+", seen)} & {*OUR_NAMES} == {*re.findall(r"\w+", told)} & {*OUR_NAMES}
 
 

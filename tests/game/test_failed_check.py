@@ -14,9 +14,8 @@ from kvlab.explain.violation import Leftovers
 from kvlab.game.own_code.repair_snapshot import starter_of
 from kvlab.script.parse import parse
 from tests.cases.repairs import RIGHT, WRONG
-from tests.game.debugging import events_of
+from tests.game.debugging import copies, events_of, wrong_replies
 from tests.game.repairing import table as table
-from tests.game.repairing import wrong_errands
 from tests.helpers.seeds import FIRST, each_seed
 
 pytestmark = pytest.mark.long
@@ -63,45 +62,45 @@ def test_real_check_ends_as_a_failure(table):
 
 def test_lines_of_an_opponent_play_with_their_own_names(table):
     views = watched(table(), BY_HAND)
-    assert any(view.picture.servers[1].inbox for view in views)
     assert views[-1].outcome == "loss"
-    assert views[-1].picture.said.startswith("Ben gets 'milk'")
-    assert [one.name for one in views[-1].picture.customers] == ["Cleo", "Ben", "Ann"]
+    assert views[-1].debugging.frame.said.startswith("Ben gets 'milk'")
 
 
-def test_fault_shows_on_its_card_from_its_own_step_on(table):
+def test_fault_shows_on_its_server_from_its_own_step_on(table):
     faults = "".join(f"{one}\nwait 9ms\n" for one in ("pause n2", "kill n3", "resume n2", "restart n3"))
     cut = "partition n3 | others\nget cart:1 via n3\nheal\n"
     views = watched(table(), faults + cut + LATE_ANSWER)
-    troubles = [[card.trouble or card.role for card in view.picture.servers[1:]] for view in views]
+    troubles = [[one.trouble for one in view.debugging.frame.servers[1:]] for view in views]
     expected = [["paused", ""], ["paused", "dead"], ["", "dead"], ["", ""], ["", "cut off"], ["", ""]]
     assert [one for one, _ in groupby(troubles)] == expected
 
 
 def test_fault_that_was_skipped_is_not_told(table):
     views = watched(table(), f"at 0ms restart n2\nwait 1ms\n{LATE_ANSWER}")
-    assert (views[-1].outcome, any("restarts" in view.picture.said for view in views)) == ("loss", False)
+    assert (views[-1].outcome, any("restarts" in view.debugging.frame.said for view in views)) == (
+        "loss",
+        False,
+    )
 
 
-def test_cards_show_the_key_on_which_the_replicas_differ(table):
+def test_servers_show_the_key_on_which_the_replicas_differ(table):
     lines = "put cart:1 eggs via n1\nat 0ms put cart:7 milk via n1\nat 0ms put cart:7 bread via n2\n"
     *_, last = watched(table(case="never-agree"), f"{lines}put cart:9 eggs via n1\ncheck convergence\n")
-    assert {card.values for card in last.picture.servers} == {("milk",), ("bread",)}
-    assert (last.outcome, wrong_errands(last)) == ("loss", [])
-    assert "eggs" not in str(last.picture.customers)
+    assert {*copies(last)} == {"milk", "bread"}
+    assert (last.outcome, wrong_replies(last)) == ("loss", [])
 
 
 def test_check_that_measures_the_servers_blames_no_customer(table):
     lines = "put cart:11 eggs via n1\nput cart:1 milk via n1\nput cart:1 milk via n1\n"
     *_, last = watched(table(), lines, Leftovers(key="cart:11", node="n1", count=1))
-    assert (last.outcome, "cart:11" in last.debugging.verdict, wrong_errands(last)) == ("loss", True, [])
-    assert last.picture.servers[0].values == ("eggs",)
+    assert (last.outcome, "cart:11" in last.debugging.verdict, wrong_replies(last)) == ("loss", True, [])
+    assert copies(last)[0] == "eggs"
 
 
 def test_run_that_passes_this_time_marks_nothing(table):
     *_, last = watched(table(RIGHT["stale-cache"]["counts the forgets"]), LATE_ANSWER)
     assert last.debugging.verdict.startswith("This time, the run went another way.")
-    assert (last.outcome, wrong_errands(last)) == ("", [])
+    assert (last.outcome, wrong_replies(last)) == ("", [])
 
 
 def test_endless_loop_without_lines_is_not_run_again(table):

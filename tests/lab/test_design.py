@@ -135,7 +135,7 @@ def test_save_then_watch_the_failure_then_load_the_repair(mine, in_this_process)
         await shows(pilot, app, "fuzzer: it fails", "linearizable", "Watch the run in which")
         own = app.driver
         await pilot.press("enter")
-        await shows(pilot, app, "the fuzzer's run", "Next marked line")
+        await shows(pilot, app, "the fuzzer's run", "Next mark")
         await pilot.press("escape", "escape")
         await shows(pilot, app, "q quits")
         assert app.driver is own

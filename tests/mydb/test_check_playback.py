@@ -10,8 +10,7 @@ from kvlab.course.verdict_text import failure_lines, verdict_lines
 from kvlab.debugger.recorded_run import check_to_play
 from kvlab.errors import KvlabError
 from kvlab.game.own_code.check_playback import CheckController
-from tests.game.debugging import events_of
-from tests.game.repairing import wrong_errands
+from tests.game.debugging import events_of, wrong_replies
 from tests.mydb.edits import edited
 
 
@@ -33,8 +32,8 @@ def test_bad_day_fails_on_the_file_before_and_ends_well_on_ours(chapter):
     assert (last.outcome, last.debugging.verdict) == ("loss", check.failure.counterexample.headline)
     views = views_of(of, ours, check := bad_day(of, ours))
     assert (views[-1].outcome, views[-1].debugging.verdict) == ("win", "Your code survives this day.")
-    assert not any(map(wrong_errands, views))
-    assert any(view.picture.ran for view in views)
+    assert not any(map(wrong_replies, views))
+    assert any(view.debugging.frame.line for view in views)
 
 
 @pytest.mark.long

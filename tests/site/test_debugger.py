@@ -57,15 +57,37 @@ def said(page):
     return page.locator(".kv-run-said")
 
 
+def go_to(page, words, kind="request"):
+    """Click the last event of this kind with these words."""
+    page.locator(f".kv-is-{kind} > .kv-sequence-event", has_text=words).last.press("Enter")
+    expect(said(page)).to_contain_text(words)
+
+
+def test_first_screen_of_a_late_chapter_has_the_situation_its_faults_and_eight_values(context):
+    page = context.new_page()
+    page.goto("exercises/?chapter=mydb-8")
+    says(page, "Ready")
+    right = task(8).solution_file.read_text(encoding="utf-8")
+    fail(page, text=right.replace("await self.call(peer, self.keep,", "self.send(peer, self.keep,"))
+    assert 0 < page.locator(".kv-editor .kv-inline-value").count() <= 8
+    for part in page.locator(".kv-run-situation:not(:empty)"), *values(page).all():
+        expect(part).to_be_in_viewport()
+    for top in 0, 10_000:
+        page.locator(".kv-sequence-rows").evaluate("(rows, top) => rows.scrollTo(0, top)", top)
+        expect(page.locator(".kv-sequence-row.kv-is-fault").last).to_be_in_viewport(ratio=0.9)
+
+
 def test_first_screen_has_few_words_the_picture_and_the_marked_line_with_its_values(page):
-    above = " ".join(page.locator(".kv-verdict, .kv-run-headline, .kv-run-notes").all_inner_texts())
+    above = " ".join(
+        page.locator(".kv-verdict, .kv-run-situation, .kv-run-headline, .kv-run-notes").all_inner_texts()
+    )
     assert len(above.split()) <= WORDS_MAX
-    assert line_of("newest = min") in marked_lines(page)
-    assert [str(line) for line in marked_lines(page)] == page.locator(
-        ".kv-jumps [data-line]"
-    ).all_inner_texts()
-    answers = values(page).filter(has_text="uses answers = {").first
-    for part in answers, page.locator(".kv-sequence-row.kv-is-wrong"), page.get_by_role("slider"):
+    assert {*map(str, marked_lines(page))} == {*page.locator(".kv-jumps [data-line]").all_inner_texts()}
+    for part in (
+        values(page).first,
+        page.locator(".kv-sequence-row[aria-current]"),
+        page.get_by_role("slider"),
+    ):
         expect(part).to_be_in_viewport()
     expect(page.get_by_role("group", name="Your code printed")).to_contain_text(LONG)
     expect(page.locator("kv-exercise u")).to_have_count(0)
@@ -73,7 +95,8 @@ def test_first_screen_has_few_words_the_picture_and_the_marked_line_with_its_val
 
 def test_slider_diagram_and_method_lead_to_their_lines_by_keyboard(page):
     slider, variables = page.get_by_role("slider"), page.locator(".kv-variables")
-    slider.press("Home")
+    go_to(page, "writes 'milk'")
+    slider.focus()
     expect(said(page)).to_contain_text(f"at line {line_of('def put')}. Ann writes")
     assert "value = " in slider.get_attribute("aria-valuetext")
     expect(page.locator(".kv-sequence-copy").first).to_have_text("no copy")
@@ -99,23 +122,18 @@ def test_slider_diagram_and_method_lead_to_their_lines_by_keyboard(page):
     expect(button(page, "Record more of this run")).to_be_hidden()
 
 
-def test_helper_can_be_entered_and_another_calls_values_say_so(page):
-    page.get_by_role("slider").press("Home")
+def test_helper_can_be_entered(page):
+    go_to(page, "writes 'milk'")
     button(page, "Next step").click()
     button(page, "Next step").click()
     expect(said(page)).to_contain_text(f"at line {line_of('servers = self.replicas')}.")
-    expect(values(page).filter(has_text="in another call:").first).to_be_attached()
     button(page, "Go into replicas").click()
     expect(said(page)).to_contain_text(f"at line {line_of('return self.walk')}.")
     expect(button(page, "Next step")).to_be_focused()
 
 
 def test_values_stay_out_of_the_clipboard_and_leave_the_editor_with_an_edit(page):
-    expect(button(page, "Show all lines")).to_be_visible()
-    above_a_fold = "({ editor }) => editor.gotoLine(editor.session.getAllFolds()[0].start.row, 0)"
-    page.locator("kv-exercise").evaluate(above_a_fold)
-    page.get_by_role("textbox", name="Your code").press("Shift+ArrowDown")
-    assert page.locator("kv-exercise").evaluate("({ editor }) => editor.getSelectedText()").count("\n") == 1
+    page.get_by_role("textbox", name="Your code").focus()
     for key in "ControlOrMeta+a", "ControlOrMeta+c", "ArrowRight", "Backspace":
         page.keyboard.press(key)
     assert page.evaluate("navigator.clipboard.readText()") == WRONG
@@ -132,6 +150,7 @@ def test_values_stay_out_of_the_clipboard_and_leave_the_editor_with_an_edit(page
 
 def test_values_stand_behind_a_line_with_tabs(opened):
     page = fail(opened, text=WRONG.replace("    ", "\t"))
+    go_to(page, "gets", "reply")
     code = page.locator(".ace_line", has_text="return value").locator("span").last.bounding_box()
     value = values(page).filter(has_text=re.compile(r"^'\w+'\s*$")).first.bounding_box()
     assert (value["x"] > code["x"] + code["width"], abs(value["y"] - code["y"]) < 5) == (True, True)
@@ -142,23 +161,20 @@ def test_line_keeps_its_room_while_the_slider_goes_back_through_its_method(page)
         row = line_of(code) - 1
         return page.locator("kv-exercise").evaluate(f"({{ editor }}) => editor.session.getRowLength({row})")
 
-    unmarked = "for node, answer in"
-    button(page, f"Line {line_of('newest = min')}").click()
-    button(page, "Next step").click()
-    expect(said(page)).to_contain_text(f"at line {line_of(unmarked)}.")
-    with_values = rows_of(unmarked)
-    button(page, "Previous step").click()
-    expect(said(page)).to_contain_text(f"at line {line_of('newest = min')}.")
-    assert rows_of(unmarked) == with_values > 1
-    page.get_by_role("slider").press("Home")
+    long = "answers = await"
+    go_to(page, "gets", "reply")
+    with_values = rows_of(long)
+    go_to(page, "reads")
+    assert rows_of(long) == with_values > 1
+    go_to(page, "writes 'milk'")
     expect(said(page)).to_contain_text(f"at line {line_of('def put')}.")
-    assert rows_of(unmarked) == 1
+    assert rows_of(long) == 1
 
 
-def test_values_without_a_time_leave_when_the_slider_moves(page):
-    page.get_by_role("slider").press("Home")
+def test_values_of_a_call_leave_when_the_slider_moves_to_another(page):
+    go_to(page, "writes 'milk'")
     expect(said(page)).to_contain_text(f"at line {line_of('def put')}.")
-    expect(values(page).filter(has_not=page.locator(".kv-when"))).to_have_count(1)  # put's arguments
+    expect(values(page).and_(page.locator(":not(.kv-is-later)"))).to_have_count(1)  # put's arguments
 
 
 def test_crash_is_marked_on_a_phone_and_its_note_leads_to_a_line(opened):

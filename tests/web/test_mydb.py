@@ -46,13 +46,10 @@ def test_page_gets_the_first_failure_or_else_the_survived_day(worker):
 
 
 def test_failure_names_its_check_before_a_more_basic_rule(worker):
-    check, rule, story = run_of(worker.check("mydb-1", FORGETFUL))["context"]
-    assert (check[:6], "restart" in check, rule[:5], story[:14]) == (
-        "Check:",
-        True,
-        "Rule:",
-        "In this check:",
-    )
+    run = run_of(worker.check("mydb-1", FORGETFUL))
+    check, rule = run["context"]
+    assert (check[:6], "restart" in check, rule[:5]) == ("Check:", True, "Rule:")
+    assert "restart" in run["situation"]
 
 
 def test_failure_is_drawn_from_the_record_of_its_check(worker, monkeypatch):

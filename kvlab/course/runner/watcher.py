@@ -13,7 +13,9 @@ from __future__ import annotations
 
 import contextlib
 import threading
+from collections.abc import Sequence
 from pathlib import Path
+from typing import Self
 
 from kvlab.course.exercise_interface import Exercise
 from kvlab.course.mydb import checkpoints
@@ -37,14 +39,20 @@ LOOK_S = 0.015
 """Seconds between two calls of `saved`."""
 
 
-class PieceWatcher:
-    """One exercise's piece in a workspace. One thread may `check` while another calls the rest."""
+class FileWatcher:
+    """Any file for an exercise. One thread may `check` while another calls the rest."""
 
-    def __init__(self, workspace: Workspace, chapter: Exercise) -> None:
-        self.workspace, self.chapter = workspace, chapter
-        with contextlib.suppress(OSError):  # then the file is missing, and the caller says that
-            workspace.add(chapter)
-        self.piece: Path = workspace.chapter_folder(chapter) / chapter.piece
+    def __init__(
+        self,
+        workspace: Workspace | None,
+        chapter: Exercise,
+        piece: Path,
+        seed: int = 1,
+        only: Sequence[str] = (),
+    ) -> None:
+        self.workspace, self.chapter, self.piece = workspace, chapter, piece
+        self._seed, self._only = seed, only
+        self._progress = None if only else workspace  # a part of the checks is no progress
         self._saves = Saves(self.piece)
         self.checked_state: object = None
         """The `file_state` that the last `check` was about."""
@@ -52,7 +60,7 @@ class PieceWatcher:
         self._ready: GraderProcess | None = None
         self._busy: GraderProcess | None = None
 
-    def __enter__(self) -> PieceWatcher:
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -83,17 +91,19 @@ class PieceWatcher:
             if file_state(self.piece) != state and not self._is_still_useful(status, text):
                 process.kill()
                 return
-            if status is not last_status:
+            if self._progress and status is not last_status:
                 last_status = status
-                checkpoints.save_early(self.workspace, self.chapter, status, text)
+                checkpoints.save_early(self._progress, self.chapter, status, text)
             report(status)
 
         try:
-            version, text = self.workspace.version(self.chapter), read_text(self.piece)
+            version, text = self._version(), read_text(self.piece)
             earlier = earlier_text(self.workspace, self.chapter)
             verdict = check_piece(
                 self.chapter,
                 self.piece,
+                seed=self._seed,
+                only=self._only,
                 whole=whole,
                 process=process,
                 report=meanwhile,
@@ -107,16 +117,19 @@ class PieceWatcher:
             return None
         finally:
             self._start_next()
-        if self.is_closed or (state, version) != (
-            file_state(self.piece),
-            self.workspace.version(self.chapter),
-        ):
+        if self.is_closed or (state, version) != (file_state(self.piece), self._version()):
             self._saves.new = True
             return None
-        if verdict.is_grade:
-            self.workspace.note_checked(self.chapter, version, verdict.passed)
-            checkpoints.save(self.workspace, self.chapter, verdict)
+        self._save_progress(verdict, version)
         return verdict
+
+    def _version(self) -> str:
+        return self.workspace.version(self.chapter) if self.workspace else ""
+
+    def _save_progress(self, verdict: PieceVerdict, version: str) -> None:
+        if self._progress and verdict.is_grade:
+            self._progress.note_checked(self.chapter, version, verdict.passed)
+            checkpoints.save(self._progress, self.chapter, verdict)
 
     def _is_still_useful(self, status: CheckStatus, text: str) -> bool:
         """After a new comment, a search on `text` goes on. The next check then reuses its results."""
@@ -143,6 +156,17 @@ class PieceWatcher:
                 self._busy.kill()
             if self._ready is not None:
                 self._ready.close()
+
+
+class PieceWatcher(FileWatcher):
+    """One exercise's piece in a workspace."""
+
+    workspace: Workspace
+
+    def __init__(self, workspace: Workspace, chapter: Exercise) -> None:
+        with contextlib.suppress(OSError):  # then the file is missing, and the caller says that
+            workspace.add(chapter)
+        super().__init__(workspace, chapter, workspace.chapter_folder(chapter) / chapter.piece)
 
 
 def _is_searching(status: CheckStatus) -> bool:

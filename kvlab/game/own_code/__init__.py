@@ -6,7 +6,5 @@ case_controller.py   switches a case's game between the starter code and the rep
 attack_replay.py     replays a win against the starter code on the repair
 playback.py          steps through the frames of that replay
 check_playback.py    opens any run of a design in the debugger, or a check that has no level
-recorded_run.py      records that run, and node_state.py rebuilds its variables for any moment
-debugger/            steps through its events, lines and calls
-server_cards.py      builds the servers' cards for the debugger, and client_history.py its customers
+debugger_controller.py  steps through the events, lines and calls of that run
 """

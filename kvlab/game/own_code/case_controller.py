@@ -14,7 +14,7 @@ from kvlab.errors import KvlabError, UserError
 from kvlab.game.controller import GameController, reason_of
 from kvlab.game.defense.attack_replay import DEFEND
 from kvlab.game.own_code.attack_replay import Attack, film_of_attack, saved_attack
-from kvlab.game.own_code.debugger.controller import Debugger
+from kvlab.game.own_code.debugger_controller import Debugger
 from kvlab.game.own_code.level_controller import OwnCodeController
 from kvlab.game.own_code.playback import RESUME, Playback
 from kvlab.game.own_code.repair_snapshot import Repair, starter_of, text_in
@@ -136,7 +136,7 @@ class RepairController:
         repair = Repair(self.starter.level, text_in(self._piece))
         level = repair.level()
         run = run_of_check(check, repair.file, self._starter_text, effort=FOR_THE_DEBUGGER)
-        self._film = Debugger(run, level.title, repair.code(), level, (Offer(RESUME, "Go to the game"),))
+        self._film = Debugger(run, level.title, repair.code(), (Offer(RESUME, "Go to the game"),))
 
     # -- how that is done ------------------------------------------------------------------------
 

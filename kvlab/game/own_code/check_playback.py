@@ -2,10 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from contextlib import contextmanager
 from pathlib import Path
-from tempfile import TemporaryDirectory
 
 from kvlab.course.exercise_interface import ProjectExercise
 from kvlab.course.verdict import Check
@@ -15,9 +12,10 @@ from kvlab.debugger.recorded_run import (
     run_of_counterexample,
     run_of_scenario,
 )
+from kvlab.debugger.source_file import saved_as
 from kvlab.design.loader import declared
 from kvlab.explain.counterexample import Counterexample
-from kvlab.game.own_code.debugger.controller import Debugger
+from kvlab.game.own_code.debugger_controller import Debugger
 from kvlab.game.source_view import code_of
 from kvlab.game.view_model import View
 from kvlab.script.parse import Scenario
@@ -80,12 +78,3 @@ class CheckController(FailureController):
         with saved_as(of.piece, text) as file:
             run = run_of_check(check, file, starter, effort=FOR_THE_DEBUGGER)
             self._debugger = Debugger(run, title, code_of(file, of.piece))
-
-
-@contextmanager
-def saved_as(name: str, text: str) -> Iterator[Path]:
-    """Keep this source code in a temporary file with this name."""
-    with TemporaryDirectory(prefix="kvlab-check-") as folder:
-        file = Path(folder, name)
-        file.write_text(text, encoding="utf-8-sig", errors="replace")  # as in a Repair
-        yield file

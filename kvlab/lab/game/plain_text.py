@@ -223,10 +223,6 @@ def _debugger(view: View, debugging: Debugging, before: View | None) -> Iterator
         yield view.notice
     else:
         yield from debugger.described(view, debugging, before.debugging if before else None)
-        is_a_list = debugging.menu is not None or debugging.shows_variables
-        if not is_a_list and (before is None or before.picture.servers != view.picture.servers):
-            yield f"The servers{f', and what they store for {debugging.key}' if debugging.key else ''}:"
-            yield from (f"  {_server(card)}" for card in view.picture.servers)
     yield debugger.how(view, debugging)
 
 

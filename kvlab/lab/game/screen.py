@@ -11,10 +11,11 @@ from textual.binding import Binding, BindingType
 from textual.screen import Screen
 from textual.timer import Timer
 
+from kvlab.debugger.view_model import Menu
 from kvlab.game.defense.controller import STOP
 from kvlab.game.own_code.check_playback import FailureController
 from kvlab.game.own_code.playback import NEXT
-from kvlab.game.view_model import Debugging, Menu, View
+from kvlab.game.view_model import Debugging, View
 from kvlab.lab.drawing.theme import BACKGROUND, Theme
 from kvlab.lab.game import cursor
 from kvlab.lab.game.autoplay import BACK, PAUSE, Autoplay, has_next_step, is_watched
@@ -40,7 +41,7 @@ SEARCH_AFTER_S = 0.001
 CLOSE_MENU = "close"
 NO_KEY = "That key does nothing here. Press the number of a choice, or a key below."
 NO_DEBUGGER_KEY = "That key does nothing here. The keys are at the bottom."
-LEGEND = "▶ has just run. ◆ is a suspect, and there may be others. T+6: a timestamp."
+LEGEND = "▶ you are here  ◆ a suspect  [a changed copy]  (no change)  T+6: a timestamp"
 LAST_EVENT = "There is no event after this. To go back to the book, press Enter again."
 CHOOSE = (
     "Choose a move: press its number.",

@@ -1,5 +1,5 @@
 """The site's debugger: a recorded run as a sequence diagram, with the lines and values of each step.
 
-event_selection.py chooses what to show, sequence_diagram.py and stepping.py put that in order, and session.py
-answers the page. Its scripts are in docs/live/exercises/debugger/.
+kvlab/debugger/ says what there is to see. stepping.py lists the slider's stops, value_budget.py limits the
+values at each, and session.py answers the page. Its scripts are in docs/live/exercises/debugger/.
 """

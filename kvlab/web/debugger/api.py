@@ -16,14 +16,14 @@ from kvlab.debugger.recorded_run import (
     run_of_counterexample,
     run_of_scenario,
 )
+from kvlab.debugger.source_file import saved_as
+from kvlab.debugger.view_model import Frame, Menu
 from kvlab.errors import KvlabError, Outcome, UserError
 from kvlab.explain.events.selection import Recording
-from kvlab.game.own_code.check_playback import saved_as
-from kvlab.game.view_model import Menu
 from kvlab.script.parse import parse
 from kvlab.usercode.load_file import PieceError
 from kvlab.web.debugger.live_run import Action, LiveRun, config_for
-from kvlab.web.debugger.schema import Frame, RunView
+from kvlab.web.debugger.schema import RunView
 from kvlab.web.debugger.session_store import ANOTHER_WAY, open_session, session_of, view_of_replay
 
 FOLDER = Path("live")

@@ -48,7 +48,9 @@ def view_of_check(check: Check, file: Path, recordings: Sequence[Recording]) -> 
 def view_before_trace(found: Counterexample, tracing: str) -> RunView:
     """Return only the words that the trace won't change, and the sentence about `tracing`."""
     summary = summary_of(found)
-    view = RunView(headline=tracing, has_failed=True, context=summary.context[:1])
+    view = RunView(
+        headline=tracing, has_failed=True, situation=summary.situation, context=summary.context[:1]
+    )
     return replace(view, headline=summary.headline, notes=(tracing,)) if has_final_headline(found) else view
 
 

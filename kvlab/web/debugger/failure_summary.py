@@ -15,6 +15,7 @@ def summary_of(found: Counterexample) -> RunView:
         headline=without_controls(found.headline),
         has_failed=True,
         error_line=found.violation.line if isinstance(found.violation, v.Crash) else 0,
+        situation=found.story,
         context=_context_of(found),
         notes=tuple(without_controls(note) for note in notes if note),
         printed=found.printed,
@@ -27,4 +28,4 @@ def _context_of(found: Counterexample) -> tuple[str, ...]:
     rule = found.rule and f"Rule: {found.rule}"
     check = found.check and found.check != found.rule and f"Check: {found.check}"
     sentences = (rule, check) if found.is_random else (check, rule)
-    return tuple(filter(None, (*sentences, found.story and f"In this check: {found.story}")))
+    return tuple(filter(None, sentences))

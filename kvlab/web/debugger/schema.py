@@ -5,53 +5,19 @@ from __future__ import annotations
 import msgspec
 
 from kvlab.course.verdict import Measurement
-from kvlab.explain.events.event import EventKind, Receiver
-from kvlab.game.view_model import LineValues, ServerVariables
+from kvlab.debugger.view_model import Diagram, Frame
 from kvlab.world.print_capture import Prints
 
 
-class Cell(msgspec.Struct, frozen=True):
-    """What a node has in this row: in `store`, unless the text names another place."""
-
-    node: str
-    text: str
-    is_change: bool
-    step: int
-
-
-class Row(msgspec.Struct, frozen=True, kw_only=True):
-    kind: EventKind
-    label: str
-    sentence: str
-    """All that the row shows, in words."""
-    time: str
-    step: int
-    node: str = ""
-    receivers: tuple[Receiver, ...] = ()
-    cells: tuple[Cell, ...] = ()
-    troubles: dict[str, str] = {}
-    """How to draw a node's lifeline: "dead", "paused" or "cut off". A removed node's is like a dead one's."""
-    is_wrong: bool = False
-
-
-class Diagram(msgspec.Struct, frozen=True):
-    key: str
-    nodes: tuple[str, ...]
-    rows: tuple[Row, ...]
-
-
 class MarkedLine(msgspec.Struct, frozen=True, kw_only=True):
-    """A statement that led to the failure, with the values that it had then."""
+    """A statement that led to the failure."""
 
     line: int
     last_line: int
-    parts: tuple[str, ...] = ()
-    when: str = ""
-    """Such as "n2 at 7 ms"."""
     step: int | None = None
     """None for a constant at the top of the file."""
-    call: int | None = None
-    """The same for all lines of one call."""
+    call: str = ""
+    """Such as "put on n2"."""
 
 
 class Method(msgspec.Struct, frozen=True):
@@ -72,8 +38,10 @@ class RunView(msgspec.Struct, frozen=True, kw_only=True):
     has_failed: bool
     error_line: int = 0
     """Where the code has crashed, or is stuck."""
+    situation: str = ""
+    """What the check was trying."""
     context: tuple[str, ...] = ()
-    """What the check is about, its rule and its story. The most helpful one comes first."""
+    """What the check is about, and its rule. The more helpful one comes first."""
     notes: tuple[str, ...] = ()
     measurement: Measurement | None = None
     """If the check has failed by this number, it's the picture."""
@@ -84,43 +52,9 @@ class RunView(msgspec.Struct, frozen=True, kw_only=True):
     """What stands in for the diagram then, such as the operations that contradict each other."""
     marked: tuple[MarkedLine, ...] = ()
     """The most telling one first."""
-    nearby: tuple[MarkedLine, ...] = ()
-    """Other lines of the same calls. They get a value, but no mark."""
     methods: tuple[Method, ...] = ()
     can_record_more: bool = False
     """A replay with higher limits would keep more lines, and longer values."""
     steps: int = 0
     frame: Frame | None = None
     """Where the slider begins."""
-
-
-class Server(msgspec.Struct, frozen=True):
-    node: str
-    trouble: str
-    copy: str
-    """What it stores under the diagram's key. "" if we don't know."""
-    label: str = ""
-    """What it has passed to `self.show`."""
-
-
-class Frame(msgspec.Struct, frozen=True, kw_only=True):
-    """The run at one step."""
-
-    step: int
-    time: str
-    row: int
-    """The last row of the diagram that has begun."""
-    said: str
-    node: str = ""
-    line: int = 0
-    """The statement that runs. 0: there is none, as in a kill."""
-    call: int | None = None
-    """As in a MarkedLine."""
-    callees: tuple[str, ...] = ()
-    """The reader's functions that the statement calls on its own server."""
-    values: tuple[LineValues, ...] = ()
-    """Those of that statement's call."""
-    steps_of_lines: dict[int, int] = {}
-    """For each of those lines: the step at which it has these values, if the slider stops there."""
-    servers: tuple[Server, ...] = ()
-    variables: ServerVariables | None = None

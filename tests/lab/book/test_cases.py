@@ -141,7 +141,7 @@ def test_book_leads_from_the_lesson_through_the_game_and_the_repair_back_to_the_
         await shows(pilot, app, "check 2 of 5")
         assert "engineers" not in text(app)
         await click_on(pilot, app, "Watch it go wrong")
-        await shows(pilot, app, "Next marked line", "g Go to the game")
+        await shows(pilot, app, "Next mark", "g Go to the game")
         mine.piece(case).write_text(f"{case.starter_text}# mine\n")
         await shows(pilot, app, "After your save", "still fails")
         await pilot.press("escape")

@@ -27,7 +27,7 @@ def test_list_opens_the_letter_and_one_key_plays_the_failure(tmp_path, monkeypat
         await pilot.press("h")
         await shows(pilot, app, "Tip 1 of")
         await pilot.press("escape", "w")
-        await shows(pilot, app, "Next marked line")
+        await shows(pilot, app, "Next mark")
         assert isinstance(app.screen, GameScreen)
         await pilot.press("escape")
         await shows(pilot, app, "Watch it go wrong")

@@ -561,7 +561,7 @@ def test_save_of_your_database_leads_to_its_failure_its_tips_and_a_fresh_start(t
     async def build(pilot, app):
         await shows(pilot, app, "Watch the bad day")
         mine.piece(of).write_text(f"{of.starter_text}ROOM = 3\n")
-        for key, words in (("w", "Next marked line"), ("h", "Tip 1 of"), ("t", "Esc back")):
+        for key, words in (("w", "Next mark"), ("h", "Tip 1 of"), ("t", "Esc back")):
             await shows(pilot, app, "Watch it go wrong")
             await pilot.press(key)
             await shows(pilot, app, words)
@@ -634,13 +634,14 @@ def test_debugger_in_the_book_shows_each_save_and_enter_leads_back(tmp_path, mon
         await shows(pilot, app, "event 1 of")
         app.screen.post_message(early)
         await pilot.press("question_mark")
-        await shows(pilot, app, "The run begins", "has just run")
+        await shows(pilot, app, "you are here")
+        assert app.screen.levels.view().debugging.frame.row == 0
         await pilot.press("escape")
         piece = mine.piece(mydb(1))
         piece.write_text(right.replace("pop(0)", "pop(1)"))
         await shows(pilot, app, "milestone 5 of 9")
         await pilot.press("w")
-        await shows(pilot, app, "Next marked line", "pop(1)")
+        await shows(pilot, app, "Next mark", "pop(1)")
         piece.write_text(right.replace("pop(0)", "pop(-2)"))
         await shows(pilot, app, "After your save", "pop(-2)")
         piece.write_text(right.replace("pop(0)", "pop("))

@@ -13,7 +13,7 @@ from kvlab.course.exercise_interface import exercise
 from kvlab.course.runner.child_process import check_piece
 from kvlab.errors import UserError
 from kvlab.game.own_code.check_playback import CheckController
-from kvlab.game.own_code.debugger.controller import Command
+from kvlab.game.own_code.debugger_controller import Command
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.game import cursor
 from kvlab.lab.game.compose import Focus, compose
@@ -51,15 +51,15 @@ def test_each_screen_has_its_current_line_and_the_way_out(tmp_path, size, ascii_
         rows, debugging = screen(view, size, Theme(ascii=ascii_only)), view.debugging
         assert rows[-1].endswith("q Quit")
         assert not ascii_only or "".join(rows).isascii()
-        if view.picture.ran and not debugging.menu and not debugging.shows_variables:
-            (row,) = [row for row in rows if row[1:2] in ("▶", ">")]
-            assert f"{view.picture.ran.line} " in row
+        if not (debugging.shows_diagram or debugging.menu or debugging.shows_variables):
+            *_, row = [row for row in rows if row[1:2] in ("▶", ">")]
+            assert f"{view.debugging.frame.line} " in row
             assert session.at[1] in row
         session.do(random.choice([offer.id for offer in debugging.offers if offer.enabled]))
 
 
 def test_first_screen_tells_the_failure_once_and_has_the_values_and_the_keys(tmp_path):
-    view = Session(tmp_path).view
+    view = Session(tmp_path).event().view
     rows = screen(view)
     assert " ".join(" ".join(rows).split()).count(view.debugging.verdict) == 1
     assert any(row.endswith("return found  → 'milk'") for row in rows)
@@ -74,23 +74,27 @@ def test_first_screen_tells_the_failure_once_and_has_the_values_and_the_keys(tmp
 
 def test_removed_server_is_not_called_dead(tmp_path):
     owners = "@kvlab.replicas\n    def owners(self, key):\n        return self.nodes"
-    view = Session(
-        tmp_path,
-        {"async def unused(self):\n        pass": owners},
-        STALE.replace("kill n3", "kill n3\nremove n3"),
-    ).view
+    view = (
+        Session(
+            tmp_path,
+            {"async def unused(self):\n        pass": owners},
+            STALE.replace("kill n3", "kill n3\nremove n3"),
+        )
+        .event()
+        .view
+    )
     assert any("n3 removed" in row for row in screen(view))
 
 
 def test_long_line_of_code_is_not_cut(tmp_path):
-    session = Session(tmp_path, {"return found": f"return found{' or None' * 20} or 'end'"})
+    session = Session(tmp_path, {"return found": f"return found{' or None' * 20} or 'end'"}).event()
     assert "".join(screen(session.view)).count("None") >= 20
     assert "'end'" in "".join(screen(session.view))
 
 
 def test_tiny_window_still_draws(tmp_path):
     session = Session(tmp_path)
-    for command in ("variables", "close", "methods", "close"):
+    for command in ("variables", "close", "methods", "close", "diagram"):
         assert [len(screen(session.do(command).view, size)) for size in ((1, 1), (30, 10))] == [1, 10]
 
 
@@ -101,7 +105,7 @@ def test_keys_and_plain_text_offer_each_command():
 
 @pytest.mark.long
 def test_keys_and_clicks_step_choose_and_scroll(tmp_path):
-    session = Session(tmp_path, {"self.writes = ": "self.big = [*range(900)]; self.writes = "})
+    session = Session(tmp_path, {"self.writes = ": "self.big = [*range(900)]; self.writes = "}).event()
 
     async def run():
         app = GameApp(session.play, Theme())
@@ -119,20 +123,22 @@ def test_keys_and_clicks_step_choose_and_scroll(tmp_path):
             await pilot.press("right")
             await shows(pilot, app, "n3 at ", "Changed while line 10 ran")
             await pilot.press("escape", "escape", "x")
-            await shows(pilot, app, "does nothing", "Next marked line")
+            await shows(pilot, app, "does nothing", "Next mark")
+            await pilot.press("d", *["up"] * 5, "down")
+            await shows(pilot, app, "event 2 of", "d Code", "[milk]")
         assert app.failure is None
 
     asyncio.run(run())
 
 
 def test_plain_text_follows_a_message_and_lists_variables(tmp_path):
-    session, out = Session(tmp_path), io.StringIO()
+    session, out = Session(tmp_path).event(), io.StringIO()
     play_plain(session.play, io.StringIO("m\n2\n1\nj\ni\n1\nv\nb\nb\n9\nq\n"), out)
     first, *answers = out.getvalue().split("Your choice: ")
-    assert "Line 24 (now, marked): return found\n    -> 'milk'" in first
+    assert "): return found\n    -> 'milk'" in first
     assert "store['cart'] = 'milk' (line 17)" in answers[6]
     assert "There is no choice '9'" in answers[9]
-    assert (session.at[0], session.view.picture.ran.line) == ("n2", 10)
+    assert (session.at[0], session.view.debugging.frame.line) == ("n2", 10)
 
 
 @pytest.mark.long
@@ -145,20 +151,21 @@ def test_run_plays_whether_it_fails_or_passes(tmp_path):
     assert "Add --play" in kvlab(f"run {scenario} --world sim --plain").output
 
 
-def test_save_during_a_check_cancels_it_and_only_the_last_text_counts(tmp_path):
+def test_save_during_a_check_discards_its_result(tmp_path):
     (file := tmp_path / "mine.py").write_text("")
-    cancelled = threading.Event()
+    may_end = threading.Event()
 
     def check():
-        cancelled.wait()
+        may_end.wait()
         return file.read_text()
 
-    with closing(Recheck(file, check, News, cancelled.set)) as recheck:
+    with closing(Recheck(file, check, News, may_end.set)) as recheck:
         assert (recheck.poll(), recheck.poll()) == (None, None)
         file.write_text("a")
         assert (recheck.poll(), bool(recheck.poll())) == (None, True)
         file.write_text("ab")
-        assert (recheck.poll(), cancelled.is_set()) == (None, True)
+        assert recheck.poll() is None
+        may_end.set()
         recheck.wait()
         assert (recheck.poll(), recheck.poll().outcome) == (None, "")
         recheck.wait()
@@ -217,7 +224,7 @@ def test_replay_has_the_hash_seed_of_the_checks_and_a_fix_ends_with_exit_code_0(
     edits = {"pop(0)": "pop(0 if sys.flags.hash_randomization else 1)", "import kvlab": "import sys, kvlab"}
     file = edited(1, edits, tmp_path)
     terminal.start("mydb-1", "--piece", str(file), "--play", name="check")
-    terminal.shows("Next marked line")
+    terminal.shows("Next mark")
     edited(1, {}, tmp_path)
     terminal.shows("checks pass now", "survives this day")
     terminal.press("q")

@@ -2,10 +2,16 @@
 
 import pytest
 
+from kvlab.debugger.recorded_run import FOR_THE_BROWSER, run_of_scenario
+from kvlab.debugger.sequence_diagram import diagram_of
 from kvlab.errors import UserError
+from kvlab.explain.events.selection import Recording
+from kvlab.explain.pipeline import unexplained
+from kvlab.explain.violation import WrongBelief
+from kvlab.script.parse import parse
 from kvlab.web.debugger.session import PARTIAL
 from kvlab.web.debugger.stepping import LINES_MAX
-from tests.game.debugging import COUNTS, STALE
+from tests.game.debugging import COUNTS, Session
 from tests.web.debugger.runs import Run, ask, copies, variables
 
 SENDS = "await self.each(self.peers, self.keep, key, value)"
@@ -18,27 +24,27 @@ def parts(frame):
 def test_slider_begins_at_the_first_marked_line_and_each_mark_leads_to_its_values():
     run = Run.of()
     assert run.view["frame"]["step"] == run.view["marked"][0]["step"]
-    assert "found = self.store.get(key)" in [run.code(mark["line"]) for mark in run.view["marked"]]
     for mark in run.view["marked"]:
         frame = run.frame(mark["step"])
-        assert (frame["line"], parts(frame)[:1]) == (mark["line"], mark["parts"][:1])
-        assert mark["when"].startswith(frame["node"])
+        assert (frame["line"], mark["call"].split()[-1]) == (mark["line"], frame["node"])
 
 
-def test_marked_line_of_a_request_also_shows_what_it_computed_for_earlier_ones():
-    run = Run.of(
-        edits={SENDS: f"value = value[:4]\n        {SENDS}"}, lines=STALE.replace("via n1 =", "via n2 =")
-    )
-    mark = next(mark for mark in run.view["marked"] if mark["line"] == run.line("value[:4]"))
-    assert mark["parts"][:2] == ["'brea'", "in earlier requests, it was 'milk' on n2"]
+def test_each_step_has_at_most_eight_values_and_first_those_of_its_line_and_its_arguments():
+    sums = "".join(f"        x{at + 1} = x{at} + len(key)\n" for at in range(12))
+    run = Run.of(edits={"        found = None\n": f"        found = x0 = 0\n{sums}"})
+    frames = run.frames()
+    assert max(sum(len(one["parts"]) for one in frame["values"]) for frame in frames) == 8
+    (frame,) = [frame for frame in frames if frame["line"] == run.line("x11 =")]
+    shown = {run.code(one["line"]).split()[0]: one["parts"] for one in frame["values"]}
+    assert (shown["async"], shown["x11"][0]) == (["key = 'cart'"], "44")
+    assert not any(one["parts"] for one in frame["values"] if one["is_later"] and not one["is_suspect"])
 
 
-def test_other_lines_of_a_marked_call_have_a_value_unless_they_ran_several_times():
-    run = Run.of(edits={"        found = None\n": "        self.counted()\n        found = None\n"})
-    nearby = {run.code(one["line"]): one["parts"] for one in run.view["nearby"]}
-    assert len(nearby["self.counted()"]) == 1
-    assert not any(code.startswith("for node") for code in nearby)
-    assert not {one["line"] for one in run.view["nearby"]} & {one["line"] for one in run.view["marked"]}
+def test_diagram_has_a_server_that_only_the_violation_names(tmp_path):
+    scenario = parse("cluster stage=1 nodes=7\nget cart via n1")
+    record = run_of_scenario(scenario, Session(tmp_path).file, effort=FOR_THE_BROWSER).findings.record
+    found = unexplained(WrongBelief(node="n2", peer="n7", believes_alive=False), tmp_path / "copies.py")
+    assert diagram_of([], "", Recording(record, None, found), {}).nodes == ("n2", "n7")
 
 
 def test_crash_is_about_the_key_of_its_request_and_comes_before_the_answer():
@@ -81,7 +87,7 @@ def test_frame_is_the_same_in_both_directions():
 
 def test_variables_are_those_of_the_running_server_or_of_the_chosen_one():
     run = Run.of()
-    step = run.view["frame"]["step"]
+    step = run.rows[-1]["step"]
     assert variables(run.frame(step))["self.store"] == ["store['cart'] = 'milk'"]
     assert variables(run.frame(step, node="n2"))["self.store"] == ["store['cart'] = 'bread'"]
 
@@ -162,7 +168,7 @@ def test_file_that_refuses_each_write_is_told_so_when_it_loses_none():
 
 
 def test_bug_in_the_drawing_does_not_hide_the_failure(monkeypatch):
-    monkeypatch.setattr("kvlab.web.debugger.session.rows_of", lambda _: 1 / 0)
+    monkeypatch.setattr("kvlab.web.debugger.session.diagram_of", lambda *_: 1 / 0)
     view = Run.of().view
     assert (view["has_failed"], view["diagram"], "ZeroDivisionError" in view["notes"][-1]) == (
         True,

@@ -23,9 +23,10 @@ const NAME_OR_VALUE = /`([^`]+)`| '[^']*'| &#34;.*?&#34;/g;
 const FIRST_LINE = /^([^'"]*?)line (\d+)(.*)$/s; // and not within a quoted value
 
 const CALLEES_MAX = 2; // buttons. The list of calls has the others
-const WORDS_MAX = 45; // above the picture. After a longer headline, its context moves down
+const WORDS_MAX = 45; // above the picture. With more, the context moves down
 
-const MARKUP = `<div class="kv-run-top"><h2 class="kv-run-headline" tabindex="-1"></h2>
+const MARKUP = `<div class="kv-run-top"><p class="kv-run-situation"></p>
+  <h2 class="kv-run-headline" tabindex="-1"></h2>
   <div class="kv-run-notes"></div>
   <div class="kv-run-picture"></div>
   <div class="kv-recorded">
@@ -52,6 +53,7 @@ const MARKUP = `<div class="kv-run-top"><h2 class="kv-run-headline" tabindex="-1
     <li>The picture leaves out most background messages, and the answers that arrive in time.</li>
     <li>Marked lines led to the failure. Most of them are right, and the mistake may also be in another line.</li>
     <li>The triangle is where the slider stands. It doesn't point at the mistake.</li>
+    <li>All values are those of one call. A gray one belongs to a line that ends later in that call.</li>
     <li>A value with a border is the result of its line. The others are values that the line has used or set.</li>
     <li>Click an arrow, a server, a value or the name of a method to see more.</li></ul></details>
   <p class="kv-spoken" aria-live="polite"></p>`;
@@ -64,8 +66,8 @@ function sentence(tag, kind, text) {
   return Object.assign(element(tag, kind), { innerHTML });
 }
 
-const hasManyWords = ({ headline, context, notes }) =>
-  [headline, context[0], ...notes].join(" ").split(" ").length > WORDS_MAX;
+const areManyWords = (...texts) => texts.join(" ").split(" ").length > WORDS_MAX;
+const hasManyWords = ({ headline, context, notes }) => areManyWords(headline, context[0], ...notes);
 
 function drawListing(lines) {
   const listing = element("div", "kv-listing", lines.join("\n"));
@@ -128,9 +130,14 @@ export class Debugger {
   }
 
   showWords(view) {
-    const { headline, context, notes, isLong = hasManyWords(view) } = view;
+    const { situation = "", headline, context, notes, isLong = hasManyWords(view) } = view;
     const others = context.map((text) => sentence("p", "kv-run-context", text));
-    const above = [...others.splice(0, isLong ? 0 : 1), ...notes.map((note) => this.drawNote(note))];
+    const isFull = isLong || areManyWords(situation, headline, context[0]);
+    const above = [
+      ...others.splice(0, isFull ? 0 : 1),
+      ...notes.map((note) => this.drawNote(note)),
+    ];
+    this.$(".kv-run-situation").replaceChildren(...sentence("p", "", situation).childNodes);
     this.$(".kv-run-headline").replaceChildren(...sentence("p", "", headline).childNodes);
     this.$(".kv-run-headline").classList.toggle("kv-is-long", isLong);
     this.$(".kv-run-notes").replaceChildren(...above);

@@ -20,9 +20,8 @@ export class EditorBinding {
   constructor(editor, actions, staleChanged) {
     Object.assign(this, { editor, actions, staleChanged, overlay: new EditorOverlay(editor, actions) });
     editor.container.before(this.jumps);
-    // Both events come before the editor has done its own part.
+    // This event comes before the editor has done its own part.
     editor.on("change", () => queueMicrotask(() => this.followEdit()));
-    editor.session.on("changeFold", () => queueMicrotask(() => this.showWhetherFolded()));
   }
 
   /** Whether the reader has scrolled, or moved the cursor, since this view was opened. */
@@ -34,7 +33,7 @@ export class EditorBinding {
     return JSON.stringify([this.editor.session.getScrollTop(), this.editor.getCursorPosition()]);
   }
 
-  /** The editor folds and scrolls to the marked lines, unless it `staysInPlace`. */
+  /** The editor scrolls to the current call, unless it `staysInPlace`. */
   open(view, text, annotations, staysInPlace) {
     const { editor } = this;
     Object.assign(this, { view, text, annotations, isStale: editor.getValue() !== text });
@@ -107,14 +106,12 @@ export class EditorBinding {
   // -- the buttons -------------------------------------------------------------------------------
 
   showJumps() {
-    const marked = this.view.marked.toSorted((a, b) => a.line - b.line);
-    const unfold = button("kv-quiet", "Show all lines", () => {
-      this.jumps.querySelector("button").focus(); // this one goes away
-      this.overlay.unfold();
-      this.overlay.scrollToMostMarks(this.annotations);
+    const { marked } = this.view;
+    const calls = [...new Set(marked.map(({ call }) => call))].map((call) => {
+      const lines = marked.filter((one) => one.call === call).sort((a, b) => a.line - b.line);
+      return element("span", "kv-jumps-call", call, ...lines.map((one) => this.drawJump(one)));
     });
-    const jumps = marked.map((one) => this.drawJump(one));
-    this.jumps.replaceChildren(element("span", "", "Lines that led to the failure:"), ...jumps, unfold);
+    this.jumps.replaceChildren(element("span", "", "Led to the failure:"), ...calls);
     this.jumps.hidden = !marked.length;
     this.pressCurrentJump();
   }
@@ -133,9 +130,5 @@ export class EditorBinding {
     const current = this.annotations.find(({ isCurrent }) => isCurrent);
     for (const jump of this.jumps.querySelectorAll("[data-line]"))
       jump.ariaPressed = String(Number(jump.dataset.line) === current?.line);
-  }
-
-  showWhetherFolded() {
-    this.jumps.classList.toggle("kv-has-folds", this.overlay.hasFolds);
   }
 }

@@ -1,9 +1,7 @@
-// Draws a run into the editor: marks, values, and folds over the code that took no part.
+// Draws a run into the editor: its marks, and the values of one call.
 // None of it is in the document, so it can't be saved or copied. It needs the text that has run.
 import { methodAt } from "./annotations.js";
 import { InlineValues } from "./inline-values.js";
-
-const FOLDED_MIN = 8; // lines. A short method costs little room, and may have the mistake
 
 const range = (row, lastRow) => new ace.Range(row, 0, lastRow, Number.MAX_SAFE_INTEGER);
 
@@ -11,7 +9,6 @@ export class EditorOverlay {
   view = null;
   method = null; // the one that the slider is in
   erasers = []; // one for each marker and each sign in the gutter
-  folds = [];
 
   /** `openValues` gets the annotation whose values were clicked, and `openMethod` a method whose name was. */
   constructor(editor, { openValues, openMethod }) {
@@ -20,22 +17,15 @@ export class EditorOverlay {
       const method = this.methodNamedAt(click.getDocumentPosition());
       if (method) openMethod(method);
     });
-    // The reader hasn't made these folds, and could delete their lines unseen. So they end with the first key.
-    const unfold = () => this.hasFolds && this.keepingCursor(() => this.unfold());
-    editor.commands.on("exec", unfold);
-    editor.selection.on("changeSelection", () => {
-      const selected = editor.getSelectionRange();
-      if (this.folds.some((fold) => selected.containsRange(fold.range))) unfold();
-    });
   }
 
-  /** Begin with a new run, and show as many of its marked lines as fit. */
+  /** Begin with a new run, and scroll to its current call. */
   open(view, annotations) {
     this.clear();
     this.view = view;
     this.draw(annotations);
-    if (view.marked.length) this.fold();
-    this.scrollToMostMarks(annotations);
+    const current = annotations.find(({ isCurrent }) => isCurrent) ?? view.marked[0];
+    if (current) this.reveal(current);
   }
 
   /** Draw a run again, while the reader is typing. */
@@ -59,7 +49,6 @@ export class EditorOverlay {
     this.keepingCursor(() => {
       for (const erase of this.erasers.splice(0)) erase();
       this.values.show([]);
-      this.unfold();
     });
     this.view = null;
   }
@@ -90,37 +79,6 @@ export class EditorOverlay {
     return this.view?.methods.find((method) => this.nameOf(method).contains(row, column));
   }
 
-  // -- folds -------------------------------------------------------------------------------------
-
-  /** Fold what lies between the methods with marked lines, unless all those lines fit into the editor. */
-  fold() {
-    const { view, session } = this;
-    const marked = view.marked.toSorted((a, b) => a.line - b.line);
-    session.unfold();
-    if (this.bottomOf(marked.at(-1)) - this.topOf(marked[0].line) <= this.height) return;
-    const parts = marked.map((mark) => methodAt(view, mark.line) ?? mark);
-    if (view.error_line) parts.push({ line: view.error_line, last_line: view.error_line });
-    parts.sort((a, b) => a.line - b.line);
-    let row = parts[0].last_line;
-    for (const { line, last_line } of parts) {
-      const count = line - 1 - row;
-      if (count >= FOLDED_MIN) {
-        const between = new ace.Range(row, 0, line - 2, session.getLine(line - 2).length);
-        this.folds.push(session.addFold(`${count} more lines`, between));
-      }
-      row = Math.max(row, last_line);
-    }
-  }
-
-  get hasFolds() {
-    return this.session.getAllFolds().some((fold) => this.folds.includes(fold));
-  }
-
-  unfold() {
-    if (this.hasFolds) this.session.unfold();
-    this.folds = [];
-  }
-
   // -- scrolling ---------------------------------------------------------------------------------
 
   /** Return how far below the top of the file a line begins, in pixels. */
@@ -137,26 +95,13 @@ export class EditorOverlay {
     return this.editor.container.clientHeight;
   }
 
-  /** Scroll only if the statement isn't in view. */
-  reveal(annotation) {
-    const [top, scrolled] = [this.topOf(annotation.line), this.session.getScrollTop()];
-    if (top < scrolled || this.bottomOf(annotation) > scrolled + this.height)
-      this.session.setScrollTop(Math.max(0, top - this.height / 3));
-  }
-
-  /** The current line is always in view. Of the others, the more telling ones count more. */
-  scrollToMostMarks(annotations) {
-    const { view } = this;
-    const first = annotations.find(({ isCurrent }) => isCurrent) ?? view.marked[0];
-    if (!first) return;
-    const fits = (top, one) => top <= this.topOf(one.line) && this.bottomOf(one) <= top + this.height;
-    const score = (top) =>
-      view.marked.reduce((sum, mark, rank) => sum + (fits(top, mark) ? 1 / (rank + 4) : 0), 0);
-    const lines = [first, ...view.marked].flatMap(({ line }) => [methodAt(view, line)?.line ?? line, line]);
-    const tops = [...lines.map((line) => this.topOf(line)), this.bottomOf(first) - this.height];
-    tops.unshift(this.topOf(first.line) - this.height / 2); // if they all count the same, it's in the middle
-    const best = tops.filter((top) => fits(top, first)).sort((a, b) => score(b) - score(a))[0];
-    this.session.setScrollTop(Math.max(0, best ?? this.topOf(first.line)));
+  /** Scroll only if the statement's method isn't in view. Of one that is too long, only the statement counts. */
+  reveal(statement) {
+    const method = methodAt(this.view, statement.line) ?? statement;
+    const part = this.bottomOf(method) - this.topOf(method.line) <= this.height ? method : statement;
+    const [top, bottom, scrolled] = [this.topOf(part.line), this.bottomOf(part), this.session.getScrollTop()];
+    if (top < scrolled || bottom > scrolled + this.height)
+      this.session.setScrollTop(Math.max(0, this.topOf(method.line), (top + bottom - this.height) / 2));
   }
 
   /** The line in which the reader types must not jump when the rows above it change. */

@@ -3,22 +3,14 @@ import { element, spoken } from "../../game/elements.js";
 import { button } from "../button.js";
 import { drawValues, methodAt } from "./annotations.js";
 
-const PARTS_MAX = 2; // values of a line that isn't the current one. They get one row
-const LINES_BEFORE = 1; // of the current line, besides the marked ones
-
 /** Return a block for each method: first the one that runs, and then those with the most telling lines. */
 export function drawExcerpt(view, annotations, text, actions) {
-  const current = annotations.findIndex(({ isCurrent }) => isCurrent);
-  const isNear = (one, at) => one.isInCall && at <= current && at >= current - LINES_BEFORE;
   const isHead = (one) => methodAt(view, one.line)?.line === one.line;
-  const shown = annotations.filter(
-    (one, at) => one.isMarked || (one.isNearby && one.parts.length) || isHead(one) || isNear(one, at),
-  );
-  const first = [annotations[current], ...view.marked].filter(Boolean);
+  const first = [annotations.find(({ isCurrent }) => isCurrent), ...view.marked].filter(Boolean);
   const methods = [...new Set(first.map(({ line }) => methodAt(view, line)))];
   const lines = text.split("\n");
   return methods.map((method) => {
-    const own = shown.filter(({ line }) => methodAt(view, line) === method);
+    const own = annotations.filter(({ line }) => methodAt(view, line) === method);
     const head = own.find((one) => isHead(one) && !one.isCurrent);
     const rows = own.filter((one) => one !== head).map((one) => drawLine(one, view, lines, actions));
     return element("div", "kv-excerpt-block", drawHead(method, head, actions), ...rows);
@@ -35,11 +27,7 @@ function drawHead(method, annotation, actions) {
 
 function valuesOf(annotation, actions) {
   if (!annotation.parts.length) return "";
-  const values = drawValues({
-    ...annotation,
-    parts: annotation.parts.slice(0, annotation.isCurrent ? undefined : PARTS_MAX),
-  });
-  values.classList.toggle("kv-is-one-row", !annotation.isCurrent);
+  const values = drawValues(annotation);
   values.addEventListener("click", () => actions.openValues(annotation));
   return values;
 }

@@ -6,8 +6,10 @@ import { element, shape, update } from "../../game/elements.js";
 const CLIENT = -1; // the column of all customers
 const PERSON = '<circle cx="8" cy="5" r="3.2"/><path d="M2 15a6 6 0 0 1 12 0z"/>';
 const ARROWS = ["request", "reply", "message", "answer"];
-const FADE_PX = 16; // at the top of the rows, as in debugger.css
+const PINNED_SHARE = 0.45; // of the rows' height, at most
 const KEYS = { ArrowUp: -1, ArrowLeft: -1, ArrowDown: 1, ArrowRight: 1 };
+
+const heightOf = (rows) => rows.reduce((sum, row) => sum + row.offsetHeight, 0);
 
 /** Put a part at a column's line. The stylesheet turns `--kv-at` and `--kv-to` into lengths. */
 function placed(part, column, to = column) {
@@ -35,6 +37,7 @@ export class SequenceDiagram {
     });
     this.head = element("div", "kv-sequence-head", this.caption, element("span"), ...this.servers);
     this.rows = rows.map((row, at) => this.drawRow(row, rows[at - 1]));
+    this.faults = this.rows.filter((_, at) => rows[at].kind === "fault");
     const body = element("div", "kv-sequence-rows", ...this.rows);
     body.addEventListener("click", ({ target }) => {
       const chosen = target.closest("[data-step]");
@@ -81,11 +84,27 @@ export class SequenceDiagram {
   reveal({ withTheEnd = false } = {}) {
     const { body, current } = this;
     if (withTheEnd) body.scrollTop = body.scrollHeight;
+    for (const row of this.faults) row.classList.remove("kv-is-pinned"); // or it would have another offset
+    const [top, pinned] = [current?.offsetTop, this.faultsToPin()];
+    const above = (row) => heightOf(pinned.filter((one) => this.rows.indexOf(one) < this.rows.indexOf(row)));
+    const below = (row) => heightOf(pinned.filter((one) => this.rows.indexOf(one) > this.rows.indexOf(row)));
     if (current) {
-      const bottomInView = current.offsetTop + current.offsetHeight - body.clientHeight;
-      body.scrollTop = Math.min(current.offsetTop - FADE_PX, Math.max(body.scrollTop, bottomInView));
+      const bottomInView = top + current.offsetHeight + below(current) - body.clientHeight;
+      body.scrollTop = Math.min(top - above(current), Math.max(body.scrollTop, bottomInView));
+    }
+    const insets = pinned.map((row) => `${above(row)}px ${below(row)}px`);
+    body.style.scrollPaddingBlock = `${heightOf(pinned)}px`; // so they cover no button that gets the focus
+    for (const [at, row] of pinned.entries()) {
+      row.style.setProperty("--kv-inset", insets[at]);
+      row.classList.add("kv-is-pinned");
     }
     this.showScrolled();
+  }
+
+  /** The last faults stay in view while the other rows scroll. */
+  faultsToPin() {
+    const room = this.body.clientHeight * PINNED_SHARE;
+    return this.faults.filter((_, at) => heightOf(this.faults.slice(at)) <= room);
   }
 
   showScrolled() {

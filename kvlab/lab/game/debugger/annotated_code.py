@@ -9,7 +9,8 @@ from itertools import chain, islice
 
 from rich.cells import cell_len, chop_cells
 
-from kvlab.game.view_model import Code, Debugging, LineValues
+from kvlab.debugger.view_model import Frame, LineValues
+from kvlab.game.view_model import Code
 from kvlab.lab.drawing.canvas import Size
 from kvlab.lab.drawing.format_values import fit
 from kvlab.lab.drawing.spans import Span, length
@@ -28,10 +29,10 @@ _TOKEN = re.compile(r" +|[^ ]+")
 
 
 class AnnotatedCode:
-    def __init__(self, code: Code, debugging: Debugging, current: int, width: int) -> None:
-        self._code, self._current, self._width = code, current, width
-        self._first, self._last = debugging.function
-        self._values = {line: one for one in debugging.values for line in range(one.line, one.last_line + 1)}
+    def __init__(self, code: Code, frame: Frame, width: int) -> None:
+        self._code, self._current, self._width = code, frame.line, width
+        self._first, self._last = frame.function
+        self._values = {line: one for one in frame.values for line in range(one.line, one.last_line + 1)}
 
     def window(self, height: int, top: int | None) -> Listing:
         """Without a `top`, show the whole function if it fits, and otherwise the current line."""

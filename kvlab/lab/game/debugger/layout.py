@@ -1,6 +1,6 @@
 """Draw the debugger between the header and the footer, and list its keys.
 
-From the top: the verdict, one row of servers, and then the code with the event, the variables or a menu.
+From the top: the verdict, the servers or the diagram, the code, and the event. A list replaces the last two.
 """
 
 from __future__ import annotations
@@ -9,16 +9,19 @@ from collections.abc import Iterator
 from itertools import islice
 from typing import NamedTuple
 
-from kvlab.game.own_code.debugger.controller import Command
+from kvlab.debugger.server_state import ENDED
+from kvlab.debugger.view_model import Frame, Menu, Server, ServerVariables
+from kvlab.explain.events.event import NO_COPY
+from kvlab.game.own_code.debugger_controller import Command
 from kvlab.game.own_code.playback import RESUME
-from kvlab.game.view_model import Card, Debugging, Menu, Offer, ServerVariables, View
+from kvlab.game.view_model import Debugging, Offer, View
 from kvlab.lab.drawing.format_values import fit, shortened
 from kvlab.lab.drawing.spans import Span, length
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DEAD, DIM, MARK, TEXT, Theme, node_color
-from kvlab.lab.game import board
 from kvlab.lab.game.body_layout import TOO_SMALL
 from kvlab.lab.game.code_listing import Listing
 from kvlab.lab.game.debugger.annotated_code import SUSPECT, AnnotatedCode, folded
+from kvlab.lab.game.debugger.diagram import SequenceDiagram
 from kvlab.lab.game.draw_context import Room
 from kvlab.lab.game.text_layout import Line, band, beside, blank, broken, padded, with_foods
 from kvlab.lab.game.text_panel import OUTCOMES
@@ -27,7 +30,9 @@ VERDICT_ROWS, EVENT_ROWS = 3, 3
 ROWS_MIN = 12
 CODE_COLUMNS, VARIABLES_MIN = 80, 34
 """If both fit, the variables of the current server stand next to the code."""
-BOARD_ROWS, KEY_COLUMNS = 18, 16
+KEY_COLUMNS = 16
+CODE_ROWS, DIAGRAM_ROWS = 16, 12
+"""If both fit, the diagram stands above the code."""
 
 
 class Key(NamedTuple):
@@ -44,20 +49,29 @@ def body(view: View, debugging: Debugging, room: Room, top: int | None) -> Listi
         above = [[Span(fit(TOO_SMALL, width), BAD)]]
     if debugging.menu is not None:
         below = _menu(debugging.menu, room.lower(len(above)))
-    elif debugging.shows_variables and debugging.variables is not None:
-        above.append(_servers(view, debugging, debugging.variables.node, width))
-        below = _variables(debugging.variables, room.lower(len(above)), top or 0)
-    elif view.picture.ran is None:
-        rest = room.sized(width, min(BOARD_ROWS, room.height - len(above) - 1))
-        below = Listing([[], *(board.board(view.picture, rest) or board.smallest(view.picture, rest))], 0)
+    elif debugging.shows_variables:
+        above.append(_servers(debugging, width))
+        below = _variables(debugging.frame.variables, room.lower(len(above)), top or 0)
     else:
-        above.append(_servers(view, debugging, view.picture.ran.node, width))
-        said = shortened(broken(view.picture.said, width), EVENT_ROWS, width, "…")
-        event = band((with_foods(text, bold=True) for text in said), width)
-        rest = room.lower(len(above) + len(event))
-        code = _code(view, debugging, view.picture.ran.line, rest, top)
-        below = Listing([*code.lines, *blank(rest.height - len(code.lines)), *event], code.top)
+        below = _run(view, debugging, room.lower(len(above)), top)
     return Listing([*above, *below.lines][: max(0, room.height)], below.top)
+
+
+def _run(view: View, debugging: Debugging, room: Room, top: int | None) -> Listing:
+    """Return the diagram, the code or both, and below them the sentence of the event."""
+    frame, width = debugging.frame, room.width
+    said = shortened(broken(frame.said, width), EVENT_ROWS, width, "…")
+    event = band((with_foods(text, bold=True) for text in said), width)
+    diagram, rest = SequenceDiagram(debugging.diagram, frame, width), room.lower(len(event))
+    if debugging.shows_diagram:
+        lines, top = diagram.window(rest.height, top)
+    else:
+        above = [_servers(debugging, width)]
+        if (spare := room.height - CODE_ROWS - DIAGRAM_ROWS) >= 0:
+            above = diagram.window(DIAGRAM_ROWS + spare // 2, None).lines
+        code, top = _code(view, frame, rest.lower(len(above)), top)
+        lines = [*above, *code]
+    return Listing([*lines, *blank(rest.height - len(lines)), *event], top)
 
 
 def keys(view: View, debugging: Debugging, chosen: str, theme: Theme) -> list[list[Key]]:
@@ -80,7 +94,13 @@ def keys(view: View, debugging: Debugging, chosen: str, theme: Theme) -> list[li
         Key("i", offers[Command.FOLLOW]),
         Key("b", offers[Command.TO_CALLER]),
     ]
-    others = [Key("m", offers[Command.METHODS]), Key("v", offers[Command.VARIABLES])]
+    if debugging.shows_diagram:
+        moves[:2] = [moves[1]._replace(name=f"{up_down} Enter")]
+    others = [
+        Key("d", offers[Command.DIAGRAM]),
+        Key("m", offers[Command.METHODS]),
+        Key("v", offers[Command.VARIABLES]),
+    ]
     if Command.SUSPECT in offers:
         others.insert(0, Key("n", Offer(Command.SUSPECT, f"{offers[Command.SUSPECT].label} {SUSPECT}")))
     if RESUME in offers:
@@ -92,36 +112,37 @@ def _title(text: str, width: int) -> list[Line]:
     return band([[Span(fit(text, width), TEXT, bold=True)]], width)
 
 
-def _servers(view: View, debugging: Debugging, node: str, width: int) -> Line:
+def _servers(debugging: Debugging, width: int) -> Line:
     """Return each server with what it stores for the key. Leave out what has no room."""
-    cards, label = (
-        view.picture.servers,
-        [Span(f"{fit(debugging.key, KEY_COLUMNS)} ", DIM)] if debugging.key else [],
-    )
+    frame, key = debugging.frame, debugging.diagram.key
+    label = [Span(f"{fit(key, KEY_COLUMNS)} ", DIM)] if key else []
     for room in (24, 12, 8, 5):
-        line = [*label, *(span for card in cards for span in _server(card, node, room))]
+        line = [*label, *(span for one in frame.servers for span in _server(one, frame.variables.node, room))]
         if length(line) <= width:
             return line
-    return [Span(f" {card.name}", node_color(card.name) if card.up else DEAD) for card in cards]
+    return [
+        Span(f" {one.node}", DEAD if one.trouble in ENDED else node_color(one.node)) for one in frame.servers
+    ]
 
 
-def _server(card: Card, node: str, room: int) -> Line:
-    color = node_color(card.name) if card.up else DEAD
-    name = Span(f" {card.name} ", *((BACKGROUND, color) if card.name == node else (color, BACKGROUND)), True)
-    has = "" if card.hidden or not card.up else fit("+".join(card.values) or "-", room)
-    trouble = card.trouble if card.up else card.role or "dead"
-    gap = " " if card.name == node else ""
-    return [name, *with_foods(gap + has), Span(f"{' ' if has else ''}{trouble} " if trouble else " ", BAD)]
+def _server(server: Server, chosen: str, room: int) -> Line:
+    is_up, is_chosen = server.trouble not in ENDED, server.node == chosen
+    color = node_color(server.node) if is_up else DEAD
+    line = [Span(f" {server.node} ", *((BACKGROUND, color) if is_chosen else (color, BACKGROUND)), True)]
+    line += [Span(" ")] if is_chosen else []
+    if is_up and server.copy:
+        line += with_foods(fit("-" if server.copy == NO_COPY else server.copy.replace("\n", "+"), room) + " ")
+    return [*line, Span(server.trouble and f"{server.trouble} ", BAD)]
 
 
-def _code(view: View, debugging: Debugging, line: int, room: Room, top: int | None) -> Listing:
+def _code(view: View, frame: Frame, room: Room, top: int | None) -> Listing:
     assert view.code is not None
     is_wide = room.width >= CODE_COLUMNS + VARIABLES_MIN
     width = max(CODE_COLUMNS, room.width * 2 // 3) if is_wide else room.width
-    window = AnnotatedCode(view.code, debugging, line, width).window(max(0, room.height - 1), top)
-    lines = [*_title(fit(debugging.call, width - 2 if is_wide else width), width), *window.lines]
-    if is_wide and debugging.variables is not None:
-        right = _variables(debugging.variables, room.sized(room.width - width - 1, room.height), 0, "v")
+    window = AnnotatedCode(view.code, frame, width).window(max(0, room.height - 1), top)
+    lines = [*_title(fit(frame.call, width - 2 if is_wide else width), width), *window.lines]
+    if is_wide:
+        right = _variables(frame.variables, room.sized(room.width - width - 1, room.height), 0, "v")
         lines = beside(lines, right.lines, width + 1)
     return Listing(lines, window.top)
 

@@ -47,7 +47,7 @@ class News(NamedTuple):
 class Recheck(Generic[T]):
     """`check` runs in a thread, so the keys go on working. `show` gets its result, and loads the new run.
 
-    Both may raise KvlabError. `cancel` must make a running `check` return soon.
+    Both may raise KvlabError. At the end, `cancel` must make a running `check` return soon.
     """
 
     def __init__(
@@ -74,8 +74,6 @@ class Recheck(Generic[T]):
             self._running = self._thread.submit(self._check)
             return News.of_save(self._name)
         if not self._running.done():
-            if self._saves.new:
-                self._cancel()
             return None
         done, self._running = self._running, None
         if self._saves.new:  # its result is about a text that is gone

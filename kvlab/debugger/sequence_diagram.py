@@ -4,21 +4,27 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
+from msgspec.structs import astuple
+
+from kvlab.debugger.server_state import ENDED, troubles_at
+from kvlab.debugger.view_model import Cell, Diagram, Row
 from kvlab.explain.events.event import GONE, NO_COPY, Copy, Event, sentence_of
 from kvlab.explain.events.run_index import Stop
+from kvlab.explain.events.selection import Recording
 from kvlab.explain.recording.record import Record
+from kvlab.explain.recording.value_snapshots import contains
 from kvlab.explain.text import times
-from kvlab.game.own_code.server_cards import ENDED, troubles_at
 from kvlab.text.cells import without_controls
-from kvlab.web.debugger.schema import Cell, Diagram, Row
 
 ALL_NODES_UP_TO = 5
-"""Of a larger cluster, a diagram has only the nodes that take part."""
+"""Of a larger cluster, a diagram has only the nodes that take part, and those of the violation."""
 
 
-def diagram_of(rows: Sequence[Event], key: str, record: Record, step_of: Mapping[Stop, int]) -> Diagram:
+def diagram_of(rows: Sequence[Event], key: str, recording: Recording, step_of: Mapping[Stop, int]) -> Diagram:
+    record, found = recording.record, recording.found
     taking_part = {row.node for row in rows} | {end.node for row in rows for end in row.receivers}
     taking_part |= {copy.node for row in rows for copy in row.copies}
+    taking_part |= {node for node in record.watches if found and contains(astuple(found.violation), node)}
     nodes = [node for node in record.watches if node in taking_part or len(record.watches) <= ALL_NODES_UP_TO]
     return Diagram(
         without_controls(key), tuple(nodes), tuple(_row(row, key, record, step_of) for row in rows)

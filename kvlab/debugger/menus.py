@@ -7,13 +7,13 @@ from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from typing import NamedTuple, TypeAlias
 
+from kvlab.debugger.view_model import Menu, Offer
 from kvlab.explain.events.run_index import Place, RunIndex, origin_of
 from kvlab.explain.recording.execution_log import ExecutionLog
 from kvlab.explain.recording.source_index import Function
 from kvlab.explain.recording.steps import Call, CallEnd, Execution
 from kvlab.explain.recording.value_snapshots import contains
 from kvlab.explain.text.words import ROOM, short
-from kvlab.game.view_model import Menu, Offer
 from kvlab.text.cells import without_controls
 
 PAGE = 50
@@ -90,7 +90,7 @@ class Menus:
 
     def _is_about_the_key(self, call: Call) -> bool:
         arguments = call.arguments.values()
-        return any(contains(value, self._key) for value in arguments if type(value) in (str, tuple))
+        return any(contains(value, self._key) for value in arguments if isinstance(value, str | tuple))
 
 
 def _choices(title: str, entries: Sequence[tuple[str, Target]], main: int) -> Choices:

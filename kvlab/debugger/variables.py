@@ -8,16 +8,17 @@ from collections.abc import Iterator, Mapping
 from itertools import islice
 from typing import Any
 
+from kvlab.debugger.line_values import locals_after
+from kvlab.debugger.sequence_diagram import time_text
+from kvlab.debugger.view_model import ServerVariables, VariableGroup
 from kvlab.explain.analysis.failure_facts import Variables
 from kvlab.explain.events.node_state import NodeState
 from kvlab.explain.events.run_index import Place
 from kvlab.explain.recording import value_snapshots
 from kvlab.explain.recording.record import Record
 from kvlab.explain.recording.steps import LOG, Assignment, Variable
-from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, Field, changed_part, leaves
+from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, Field, are_same, changed_part, leaves
 from kvlab.explain.text.words import full_text, name_of, short
-from kvlab.game.own_code.debugger.line_values import locals_after
-from kvlab.game.view_model import ServerVariables, VariableGroup
 from kvlab.text.cells import without_controls
 from kvlab.trace.events import NodeLeft
 
@@ -41,7 +42,7 @@ class VariableLists:
 
     def of(self, node: str, place: Place, *, in_full: bool) -> ServerVariables:
         variables = self._state.at(place.moment).get(node, {})
-        title = f"{node} at {place.moment.position.ms:.0f} ms"
+        title = f"{node} at {time_text(place.moment.position.ms)}"
         if stop := self._state.down(place.moment).get(node):
             title += f": {'removed' if isinstance(stop, NodeLeft) else 'dead'}, with what it has saved"
         groups = [*self._groups(node, place, variables, in_full)]
@@ -55,7 +56,8 @@ class VariableLists:
         def group(title: str, values: Mapping[Any, Any]) -> VariableGroup:
             shown = islice(values.items(), None if in_full else BRIEF_ROWS)
             rows = [f"{_name(name, in_full)} = {self._text(value, in_full)}" for name, value in shown]
-            rows.sort(key=lambda row: len(row) > LONG_ROW)
+            if title not in (TITLES["store"], TITLES["disk"]):  # there, the order means something
+                rows.sort(key=lambda row: len(row) > LONG_ROW)
             more = [f"and {len(values) - len(rows):,} more"] if len(rows) < len(values) else []
             return VariableGroup(title, (*rows, *more) or ("(empty)",))
 
@@ -82,7 +84,7 @@ class VariableLists:
         if not (end := bisect_left(indexes, place.moment.changes)):
             return
         last, start = changes[indexes[end - 1]], end
-        title = f"Last change, at {last.step.ms:.0f} ms"
+        title = f"Last change, at {time_text(last.step.ms)}"
         if place.execution is not None:
             start = bisect_left(indexes, self._state.changes_before(place.execution), hi=end)
         if place.execution is not None and start < end:
@@ -114,8 +116,10 @@ class VariableLists:
                 f".{one.name}" if type(one) is Field else f"[{self._text(one, in_full)}]" for one in path
             )
         entries = [(name, old, new)]
-        if type(old) is dict and type(new) is dict and UNSEEN not in old and UNSEEN not in new:
-            keys = [key for key in old | new if old.get(key, MISSING) != new.get(key, MISSING)]
+        if isinstance(old, dict) and isinstance(new, dict) and UNSEEN not in old and UNSEEN not in new:
+            keys = [
+                key for key in {**old, **new} if not are_same(old.get(key, MISSING), new.get(key, MISSING))
+            ]
             if 0 < len(keys) <= BRIEF_ROWS:
                 entries = [
                     (f"{name}[{self._text(key, in_full)}]", old.get(key, MISSING), new.get(key, MISSING))
@@ -129,7 +133,7 @@ class VariableLists:
                 yield f"  was {self._text(old, in_full)}"
 
     def _is_about_the_key(self, row: Variable) -> bool:
-        return row.key == self._key or (type(row.key) is tuple and self._key in row.key)
+        return row.key == self._key or (isinstance(row.key, tuple) and self._key in row.key)
 
     def _text(self, value: Any, in_full: bool) -> str:
         if (known := self._texts.get((id(value), in_full))) is None:

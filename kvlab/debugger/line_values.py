@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping
 
+from kvlab.debugger.view_model import LineValues
 from kvlab.explain.recording.source_index import SourceStatement
 from kvlab.explain.recording.steps import Call, Execution
 from kvlab.explain.text.executions import ExecutionWords
 from kvlab.explain.text.words import short
-from kvlab.game.view_model import LineValues
 from kvlab.text.cells import without_controls
 
 ROOM = 64

@@ -1,7 +1,4 @@
-"""Keep the debugger's place in a recorded run, and carry out its commands.
-
-A place is right after a line: the values next to it include its result, and the servers have its changes.
-"""
+"""Keep the place of the terminal's debugger in a recorded run, and carry out its commands."""
 
 from __future__ import annotations
 
@@ -13,23 +10,17 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from kvlab.debugger.inspector import Inspector
+from kvlab.debugger.menus import Choices
 from kvlab.debugger.recorded_run import RecordedRun, Result
-from kvlab.explain.events.event import sentence_of
-from kvlab.explain.events.event_list import EventList
-from kvlab.explain.events.node_state import NodeState
-from kvlab.explain.events.run_index import Place, RunIndex, origin_of
+from kvlab.debugger.sequence_diagram import diagram_of
+from kvlab.debugger.view_model import Frame
+from kvlab.explain.events.event import Event, EventKind
+from kvlab.explain.events.node_state import Position
+from kvlab.explain.events.run_index import Phase, Stop, origin_of
 from kvlab.explain.events.selection import Recording
-from kvlab.explain.excerpt import all_client_names
-from kvlab.explain.recording.steps import Call, Execution
-from kvlab.explain.text.executions import ExecutionWords
-from kvlab.facts.message_labels import shown
-from kvlab.game.level import Level
-from kvlab.game.own_code.client_history import Customers
-from kvlab.game.own_code.debugger.line_values import ROOM, CallValues
-from kvlab.game.own_code.debugger.menus import Choices, Menus
-from kvlab.game.own_code.debugger.variables import VariableLists
-from kvlab.game.own_code.server_cards import Cards
-from kvlab.game.view_model import Code, Debugging, Offer, Picture, Ran, View
+from kvlab.explain.recording.steps import Call, Execution, StepOrder
+from kvlab.game.view_model import Code, Debugging, Offer, Picture, View
 from kvlab.text.cells import without_controls
 
 NO_LINE = "None of your lines runs in this event."
@@ -45,6 +36,7 @@ class Command(StrEnum):
     FOLLOW = "follow"
     TO_CALLER = "to the caller"
     SUSPECT = "suspect line"
+    DIAGRAM = "diagram"
     METHODS = "methods"
     VARIABLES = "variables"
     NEXT_SERVER = "next server"
@@ -59,29 +51,19 @@ class _Action(NamedTuple):
 
 
 class Debugger:
-    """Has `view` and `choose`, like `Playback`. A case adds its `level`, and `offers` of its own."""
+    """Has `view` and `choose`, like `Playback`. A case adds `offers` of its own."""
 
-    def __init__(
-        self,
-        run: RecordedRun,
-        title: str,
-        code: Code,
-        level: Level | None = None,
-        offers: tuple[Offer, ...] = (),
-    ) -> None:
-        findings = self._findings = run.findings
-        self._state = NodeState(findings.record)
-        self._cards, self._customers = Cards(findings, level), Customers(findings)
-        self._index = index = RunIndex(findings.record, run.found, self._state)
-        events = EventList(Recording(findings.record, findings, run.found), index, self._state).events
-        self._events = [one.stop.place._replace(text=without_controls(sentence_of(one))) for one in events]
-        violation = run.found.violation if run.found else None
-        about = frozenset({findings.place.key, getattr(violation, "peer", "")})
-        self._words = ExecutionWords(findings.record, all_client_names(findings), about, ROOM, ROOM)
-        self._values = CallValues(self._words, index.suspects)
-        self._variables = VariableLists(findings.record, findings.place.key, self._state)
-        self._menus = Menus(findings.record.log, findings.place.key, index)
-        frame = View(
+    def __init__(self, run: RecordedRun, title: str, code: Code, offers: tuple[Offer, ...] = ()) -> None:
+        recording = Recording(run.findings.record, run.findings, run.found)
+        self._run, self._nodes = Inspector(recording), [*recording.record.watches]
+        self._events = self._run.events().events
+        if not self._events:  # a scenario that only waits
+            start = self._run.index.at(Position(0, StepOrder(-1), 0))
+            self._events = [Event(EventKind.GAP, Stop(start), "This run has no request and no fault")]
+        rows = {one.stop: at for at, event in enumerate(self._events) for one in event.copies}
+        rows |= {event.stop: at for at, event in enumerate(self._events)}
+        self._diagram = diagram_of(self._events, self._run.key, recording, rows)
+        view = View(
             title=title,
             goal="",
             rule="",
@@ -93,43 +75,35 @@ class Debugger:
             offers=offers,
         )
         if run.found is not None:
-            self._frame, self._verdict = replace(frame, outcome="loss"), without_controls(run.found.headline)
+            self._view, self._verdict = replace(view, outcome="loss"), without_controls(run.found.headline)
         elif run.result is Result.PASSES:
-            self._frame, self._verdict = replace(frame, outcome="win"), SURVIVES if run.is_a_check else PASSES
+            self._view, self._verdict = replace(view, outcome="win"), SURVIVES if run.is_a_check else PASSES
         else:
-            self._frame, self._verdict = frame, ANOTHER_WAY
+            self._view, self._verdict = view, ANOTHER_WAY
         self._open_menus: list[Choices] = []
         self._server = ""  # whose variables are open
         self._notice = ""
-        self._place = self._events[-1 if run.found else 0]
-        if index.suspects:
-            self._go_to_line(index.suspects[0])
+        self._is_diagram_open = False
+        self._stop = self._events[-1 if run.found else 0].stop
+        if self._run.marked:
+            self._go_to_line(self._run.marked[0])
 
     def rewind(self) -> None:
-        self._go(self._events[0])
+        self._go(self._events[0].stop)
 
     def view(self) -> View:
-        place, execution = self._place, self._place.execution
-        node = self._server or (execution.node if execution else "")
+        frame = self._frame()
         debugging = Debugging(
             verdict=self._verdict,
-            place=self._where(),
-            key=shown(self._findings.key) if self._findings.key else "",
-            variables=self._variables.of(node, place, in_full=bool(self._server)) if node else None,
+            place=f"{frame.time}, {self._where()}",
+            frame=replace(frame, row=self._events_so_far() - 1),
+            diagram=self._diagram,
+            is_diagram_open=self._is_diagram_open,
             shows_variables=bool(self._server),
             menu=self._open_menus[-1].menu if self._open_menus else None,
             commands=tuple(Offer(name, one.label, one.do is not None) for name, one in self._actions()),
         )
-        ran = None
-        if execution is not None:
-            function = execution.call.function
-            lines = function.line, function.tree.end_lineno or function.line
-            call, values = self._values.call_stack(execution), tuple(self._values.around(execution))
-            debugging = replace(debugging, call=call, function=lines, values=values)
-            ran = Ran((), execution.node, execution.statement.line)
-        cards = self._cards.at(place.moment.position, self._state.at(place.moment))
-        picture = Picture(cards, self._customers.at(place.moment.position), place.text, ran)
-        return replace(self._frame, picture=picture, debugging=debugging, notice=self._notice)
+        return replace(self._view, debugging=debugging, notice=self._notice)
 
     def choose(self, offer: str) -> None:
         """Carry out a command, or choose an entry of the open menu. Any other id does nothing."""
@@ -153,7 +127,7 @@ class Debugger:
         if self._server:
             yield Command.PREVIOUS_SERVER, _Action("Previous server", partial(self._turn_to_server, -1))
             yield Command.NEXT_SERVER, _Action("Next server", partial(self._turn_to_server, 1))
-            yield Command.CLOSE, _Action("Back to the code", partial(self._go, self._place))
+            yield Command.CLOSE, _Action("Back", partial(self._go, self._stop))
             return
         yield Command.PREVIOUS_LINE, self._line("Previous line", -1)
         yield Command.NEXT_LINE, self._line("Next line", 1)
@@ -161,15 +135,18 @@ class Debugger:
         yield Command.NEXT_EVENT, self._event("Next event", self._events_so_far(), "after")
         yield Command.FOLLOW, self._follow()
         yield Command.TO_CALLER, self._to_caller()
-        if self._index.suspects:
-            yield Command.SUSPECT, _Action("Next marked line", self._go_to_next_suspect)
+        if self._run.marked:
+            yield Command.SUSPECT, _Action("Next mark", self._go_to_next_suspect)
+        yield Command.DIAGRAM, _Action("Code" if self._is_diagram_open else "Diagram", self._toggle_diagram)
         yield Command.METHODS, _Action("Methods", self._open_methods)
         yield Command.VARIABLES, _Action("Variables", self._open_variables)
 
     def _line(self, label: str, by: int) -> _Action:
         """Beyond the end of a helper comes the line that has called it."""
-        if (execution := self._place.execution) is None:
+        if (execution := self._stop.place.execution) is None:
             return _Action(label, None, NO_LINE)
+        if by > 0 and self._stop.phase is not Phase.END:  # the line itself has yet to end
+            by = 0
         call, at = execution.call, execution.place + by
         target = call.executions[at] if 0 <= at < len(call.executions) else call.caller
         if target is None:
@@ -180,18 +157,20 @@ class Debugger:
     def _event(self, label: str, index: int, side: str) -> _Action:
         if not 0 <= index < len(self._events):
             return _Action(label, None, f"There is no event {side} this.")
-        return _Action(label, partial(self._go, self._events[index]))
+        return _Action(label, partial(self._go, self._events[index].stop))
 
     def _follow(self) -> _Action:
-        execution = self._place.execution
+        execution = self._stop.place.execution
         if execution is None:
             return _Action("Go into a call", None, NO_LINE)
-        if not (calls := self._index.begun_by.get(execution)):
+        if self._stop.phase is Phase.ENTRY:
+            return _Action("Go into a call", None, "This call has only begun. Go to its next line.")
+        if not (calls := self._run.index.begun_by.get(execution)):
             return _Action("Go into a call", None, self._why_no_call(execution))
         if len(calls) > 1:
             names = {call.function.name for call in calls}
             label = f"Go into {names.pop()} ({len(calls):,} calls)" if len(names) == 1 else "Go into a call"
-            return _Action(label, lambda: self._open_menus.append(self._menus.begun_by(execution)))
+            return _Action(label, lambda: self._open_menus.append(self._run.menus.begun_by(execution)))
         (call,) = calls
         where = "" if call.step.node == execution.node else f" on {call.step.node}"
         return _Action(f"Go into {call.function.name}{where}", partial(self._enter, call))
@@ -204,7 +183,7 @@ class Debugger:
         return "There is no call of your code in this line to go into."
 
     def _to_caller(self) -> _Action:
-        execution = self._place.execution
+        execution = self._stop.place.execution
         if execution is None:
             return _Action("Back to the caller", None, NO_LINE)
         if (origin := origin_of(execution.call)) is None:
@@ -217,53 +196,61 @@ class Debugger:
 
     # -- how that is done --------------------------------------------------------------------------
 
-    def _go(self, place: Place) -> None:
-        self._place, self._server, self._open_menus = place, "", []
+    def _go(self, stop: Stop) -> None:
+        self._stop, self._server, self._open_menus = stop, "", []
 
     def _go_to_line(self, execution: Execution) -> None:
-        after = self._index.after(execution)
-        events = (one for one in self._events if one.execution is execution and one.order >= after.order)
-        self._go(next(events, after))
+        """If an event ends this line, such as an answer, go to that event."""
+        ends = (event.stop for event in self._events if event.stop.phase is Phase.END)
+        own = (stop for stop in ends if stop.place.execution is execution)
+        self._go(next(own, None) or Stop(self._run.index.after(execution)))
+        self._is_diagram_open = False
+
+    def _toggle_diagram(self) -> None:
+        self._is_diagram_open = not self._is_diagram_open
+        if not self._is_diagram_open and self._stop.place.execution is None:
+            self._notice = NO_LINE
 
     def _enter(self, call: Call) -> None:
         self._go_to_line(call.executions[0])
 
     def _go_to_next_suspect(self) -> None:
-        suspects, execution = self._index.suspects, self._place.execution
+        suspects, execution = self._run.marked, self._stop.place.execution
         at = (suspects.index(execution) + 1) % len(suspects) if execution in suspects else 0
         self._go_to_line(suspects[at])
 
     def _open_methods(self) -> None:
-        self._open_menus.append(self._menus.methods(self._place))
+        self._open_menus.append(self._run.menus.methods(self._stop.place))
 
     def _close_menu(self) -> None:
         self._open_menus.pop()
 
     def _open_variables(self) -> None:
-        execution = self._place.execution
-        self._server = execution.node if execution else self._findings.nodes[0]
+        self._server = self._frame().variables.node
 
     def _turn_to_server(self, by: int) -> None:
-        nodes = self._findings.nodes
+        nodes = self._nodes
         self._server = nodes[(nodes.index(self._server) + by) % len(nodes)]
 
     # -- where you are -----------------------------------------------------------------------------
 
+    def _frame(self) -> Frame:
+        event = next((event for event in self._events if event.stop is self._stop), None)
+        return self._run.frame(self._stop, event, self._server, in_full=bool(self._server))
+
     def _events_before(self) -> int:
         """Two events can be at the same line."""
         events = self._events
-        here = (at for at, event in enumerate(events) if event is self._place)
-        return next(here, bisect_left(events, self._place.order, key=lambda event: event.order))
+        here = (at for at, event in enumerate(events) if event.stop is self._stop)
+        return next(here, bisect_left(events, self._stop.order, key=lambda event: event.stop.order))
 
     def _events_so_far(self) -> int:
         events = self._events
-        here = (at + 1 for at, event in enumerate(events) if event is self._place)
-        return next(here, bisect_right(events, self._place.order, key=lambda event: event.order))
+        here = (at + 1 for at, event in enumerate(events) if event.stop is self._stop)
+        return next(here, bisect_right(events, self._stop.order, key=lambda event: event.stop.order))
 
     def _where(self) -> str:
         so_far, count = self._events_so_far(), len(self._events)
-        event = f"event {so_far}" if self._events_before() < so_far else f"before event {so_far + 1}"
-        ms = f"{self._place.moment.position.ms:.0f} ms"
-        return (
-            f"{ms}, after the last event" if self._events_before() == count else f"{ms}, {event} of {count}"
-        )
+        if not so_far:
+            return f"before event 1 of {count}"
+        return f"{'event' if self._events_before() < so_far else 'after event'} {so_far} of {count}"
