@@ -12,7 +12,7 @@ from kvlab.fuzz.pipeline import find_counterexample
 from kvlab.fuzz.search import hurried, search
 from kvlab.game.own_code.check_playback import CheckController, FailureController
 from kvlab.script.parse import parse
-from tests.game.debugging import copies, events_of, wrong_replies
+from tests.game.debugging import copies, events_of
 from tests.mydb.edits import edited
 
 READS_ALONE = {'self.call("n1", self.read, key)': "self.read(key)"}
@@ -49,10 +49,10 @@ def test_scenario_ends_at_its_first_failure(design):
     assert "self.read(key)" in marked_line(last)
 
 
-def test_request_without_an_answer_is_marked_as_wrong(design):
+def test_request_without_an_answer_ends_with_a_wrong_row(design):
     file = design({'self.call("n1", self.read, key)': "self.sleep(10**9)"})
     *_, last = events_of(FailureController(file, parse(RUN), ""))
-    assert (last.debugging.frame.line, len(wrong_replies(last))) == (0, 1)
+    assert (last.debugging.frame.line, last.debugging.diagram.rows[-1].is_wrong) == (0, True)
 
 
 def test_scenario_that_passes_now_is_not_called_a_failure(design):
