@@ -21,7 +21,7 @@ class NoSteps(msgspec.Struct, frozen=True):
         return cls(f"kvlab's explanation has a bug ({described(error).splitlines()[0]}).")
 
 
-ANOTHER_WAY = NoSteps("the replay went another way. Does your code loop over a set?")
+ANOTHER_WAY = NoSteps("the replay went another way than the run that failed.")
 TOO_COSTLY = NoSteps("this run does too much for kvlab to follow it line by line.")
 ENDLESS = NoSteps("kvlab doesn't replay an endless loop.")
 SHARED = NoSteps("one node reaches into another, so kvlab would blame the wrong lines.")

@@ -16,10 +16,11 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from kvlab import stages
+from kvlab.explain.analysis.anomalies import loop_over_a_set
 from kvlab.explain.analysis.line_ranking import NO_EARLIER_FILE, Earlier
 from kvlab.explain.no_steps import NoSteps
-from kvlab.explain.pipeline import counterexample_of, unexplained
-from kvlab.explain.recording.replay import Reported
+from kvlab.explain.pipeline import counterexample_of, replay_of, unexplained
+from kvlab.explain.recording.replay import Replay, Reported
 from kvlab.fuzz.judge import Judged, Kind, MakeWorld
 from kvlab.fuzz.readable_names import with_readable_names
 from kvlab.fuzz.shrink import WORK, shrink
@@ -57,7 +58,18 @@ def find_counterexample(
         if elsewhere and of_a_design and run.kind is Kind.VIOLATED and run.repeats:
             with suppress(OSError):  # it needs a file. On a full disk, the run has still failed twice here
                 run = replace(run, repeats=not elsewhere(run.plan.text))
+        if work and of_a_design and not run.repeats:
+            with apart():
+                run = replace(run, set_loop_line=_set_loop_line(run))
     yield run
+
+
+def _set_loop_line(run: Judged) -> int:
+    with suppress(Exception):  # the failure counts without this hint
+        replay = replay_of(run.plan.scenario(), run.plan.config(), follow=b"")
+        if isinstance(replay, Replay) and (loop := loop_over_a_set(replay.record.log)):
+            return loop.statement.line
+    return 0
 
 
 def _explained(small: Judged, make_world: MakeWorld, earlier: Earlier) -> Judged:

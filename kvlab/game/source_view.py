@@ -24,7 +24,7 @@ from kvlab.usercode.settrace_cleanup import stop_tracing
 
 def code_of(file: Path, name: str) -> Code:
     """Split the lines of a design into words of a few kinds, so a screen can color them."""
-    lines = without_controls(read_text(file)).expandtabs(4).rstrip("\n").split("\n")
+    lines = read_text(file).expandtabs(4).rstrip("\n").split("\n")
     kinds: list[list[WordKind]] = [["plain"] * len(line) for line in lines]
     before = ""
     for token in tokenize.generate_tokens(io.StringIO("\n".join(lines)).readline):
@@ -46,7 +46,7 @@ def _kind_of(token: tokenize.TokenInfo, before: str) -> WordKind:
 
 def _words(line: str, kinds: list[WordKind]) -> tuple[Word, ...]:
     words: list[Word] = []
-    for letter, kind in zip(line, kinds, strict=True):
+    for letter, kind in zip(map(without_controls, line), kinds, strict=True):
         if words and words[-1].kind == kind:
             words[-1] = Word(words[-1].text + letter, kind)
         else:

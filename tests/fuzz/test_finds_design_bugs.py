@@ -219,12 +219,16 @@ def test_a_failure_that_does_not_come_again_says_so(solo) -> None:
 
 
 @pytest.mark.processes
-def test_the_command_warns_of_a_run_that_passes_in_another_python(solo, monkeypatch) -> None:
+@pytest.mark.parametrize("names", ["set", "sorted"])
+def test_the_command_warns_of_a_run_that_passes_in_another_python(solo, monkeypatch, names) -> None:
     monkeypatch.setattr("kvlab.mark", True, raising=False)  # like the order of a set, only this Python has it
-    path = solo("async def get(self, key): return 'x' if 'mark' in vars(kvlab) else await super().get(key)")
+    is_marked = f"'mark' in list({names}(vars(kvlab)))"
+    path = solo(f"async def get(self, key): return 'x' if {is_marked} else await super().get(key)")
     result = kvlab_fuzz(path)
     assert result.exit_code == 1
-    assert "Loop over sorted(...) instead" in " ".join(result.stdout.split())
+    said = " ".join(result.stdout.split())
+    assert "doesn't fail each time" in said
+    assert ("loops over a set" in said) == (names == "set")
 
 
 def test_the_summary_says_what_was_tried_and_what_was_not(solo) -> None:

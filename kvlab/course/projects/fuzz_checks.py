@@ -14,7 +14,7 @@ from kvlab.course.projects.harness import CheckFailed, Visit, crashed
 from kvlab.course.projects.project import CheckSpec
 from kvlab.course.projects.step_budget import METER
 from kvlab.course.verdict import CheckOutcome
-from kvlab.fuzz.judge import UNREPEATABLE, Judged, Kind
+from kvlab.fuzz.judge import Judged, Kind
 from kvlab.fuzz.pipeline import find_counterexample
 from kvlab.fuzz.search import search
 from kvlab.fuzz.shrink import WORK
@@ -73,7 +73,7 @@ def _complaint(run: Judged) -> CheckFailed:
     complaint.config, complaint.counterexample = run.plan.config(), run.counterexample
     complaint.is_random, complaint.replays = True, False
     if not run.repeats:
-        complaint.story += f". {UNREPEATABLE}"
+        complaint.story += f". {run.unrepeatable}"
     if run.counterexample is None:
         complaint.printed = run.printed
     return complaint

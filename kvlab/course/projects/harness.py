@@ -224,6 +224,10 @@ class ProjectHarness:
             node, key, peer = self.question
             if crash.node in ("", node):  # another node may crash in the background meanwhile
                 complaint.violation = msgspec.structs.replace(crash, node=node, key=key, peer=peer)
+                return complaint
+        is_just_now = isinstance(error, events.NodeFault) and error.at_ms == self.world.at_ms()
+        if is_just_now and self.lines and isinstance(self.lines[-1], Wait):
+            complaint.lines += (Wait(1),)  # in a replay, the wait's timer may fire before that of the crash
         return complaint
 
     # -- any line --------------------------------------------------------------------------------

@@ -38,7 +38,7 @@ from kvlab.usercode.loop_guard import TICK_S
 
 ANOTHER_RUN = (
     "This run has gone another way than the one in the report, so the debugger can't stop at the report's "
-    "line. Does your code loop over a set of objects, or use id()?"
+    "line."
 )
 
 

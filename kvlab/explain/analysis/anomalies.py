@@ -10,6 +10,7 @@ from collections.abc import Iterable, Iterator
 from types import CoroutineType
 from typing import Any, NamedTuple, cast
 
+from kvlab.explain.analysis.expression_values import value_of
 from kvlab.explain.analysis.side_effects import SideEffects, name_in_code
 from kvlab.explain.recording.execution_log import ExecutionLog
 from kvlab.explain.recording.record import Record
@@ -145,6 +146,33 @@ def _repeats_a_container(statement: SourceStatement) -> bool:
         case [ast.Call(ast.Attribute(attr="fromkeys"), [_, one]) | ast.BinOp(ast.List([one]), ast.Mult())]:
             return ast.unparse(one) in _EMPTY_CONTAINERS
     return False
+
+
+def loop_over_a_set(log: ExecutionLog) -> Execution | None:
+    """Return the first execution that we know to iterate over a set."""
+    iterables = {statement: [*_iterables(statement)] for statement in log.source.statements}
+    loops = (one for one in log.executions for tree in iterables[one.statement] if _is_a_set(tree, one))
+    return next(loops, None)
+
+
+def _iterables(statement: SourceStatement) -> Iterator[ast.AST]:
+    if statement.kind is StatementKind.FOR:
+        yield statement.parts[1]
+    for part in walk(statement.parts):
+        match part:
+            case ast.comprehension(iter=iterable) | ast.Call(ast.Name("list" | "tuple" | "iter"), [iterable]):
+                yield iterable
+
+
+def _is_a_set(tree: ast.AST, execution: Execution) -> bool:
+    match tree:
+        case ast.Set() | ast.SetComp() | ast.Call(ast.Name("set" | "frozenset")):
+            return True
+        case ast.BinOp(left=ast.Call(ast.Attribute(attr="keys"))):
+            return True
+        case ast.BinOp(left=left):
+            return _is_a_set(left, execution)
+    return isinstance(value := value_of(tree, execution), set | frozenset) and len(value) > 1
 
 
 def never_ran(

@@ -41,7 +41,7 @@ def _known_parts(trees: Iterable[ast.AST], execution: Execution) -> Iterator[tup
         if isinstance(tree, ast.Constant):
             continue
         is_target = isinstance(getattr(tree, "ctx", None), ast.Store | ast.Del)
-        value = MISSING if is_target or isinstance(tree, ast.Tuple) else _value(tree, execution)
+        value = MISSING if is_target or isinstance(tree, ast.Tuple) else value_of(tree, execution)
         if value is MISSING or value is UNSEEN:
             yield from _known_parts(_parts_of(tree), execution)
         elif not isinstance(value, Foreign) or not callable(value.original):
@@ -62,7 +62,7 @@ def _inputs_of(tree: ast.AST) -> list[ast.expr]:
     return []
 
 
-def _value(tree: ast.AST, execution: Execution) -> Any:
+def value_of(tree: ast.AST, execution: Execution) -> Any:
     """Return MISSING if we don't know it."""
     value = _value_before(tree, execution)
     return MISSING if value is MISSING or _may_have_changed(tree, execution) else value
@@ -126,17 +126,17 @@ def _value_before(tree: ast.AST, execution: Execution) -> Any:
         case ast.Name(id=name):
             return execution.used[name].copy.value if name in execution.used else MISSING
         case ast.Tuple(elts=parts):
-            values = tuple(_value(part, execution) for part in parts)
+            values = tuple(value_of(part, execution) for part in parts)
             return MISSING if any(value is MISSING for value in values) else values
         case ast.Attribute(ast.Attribute(ast.Name("self"), "disk"), "log") if is_the_node:
             return _read(LOG, execution)
         case ast.Attribute(ast.Name("self"), name) if is_the_node:
             return _attribute(name, execution)
         case ast.Attribute(value=owner, attr=name):
-            thing = _value(owner, execution)
+            thing = value_of(owner, execution)
             return thing.fields.get(name, MISSING) if isinstance(thing, ObjectCopy) else MISSING
         case ast.Subscript(value=owner, slice=index) | ast.Call(ast.Attribute(owner, "get"), [index, *_]):
-            return _entry(owner, _value(index, execution), execution)
+            return _entry(owner, value_of(index, execution), execution)
         case ast.Call(ast.Attribute(ast.Name("self"), name), []) if name in execution.clocks:
             return execution.clocks[name]
         case ast.Call(func=ast.Attribute(attr=name) | ast.Name(id=name)):
@@ -163,7 +163,7 @@ def _entry(owner: ast.expr, key: Any, execution: Execution) -> Any:
         match owner:
             case ast.Attribute(ast.Name("self"), "store" | "disk" as place) if "self" not in execution.used:
                 return _read(Variable(place, key), execution)
-        container = _value(owner, execution)
+        container = value_of(owner, execution)
         has_its_own_lookup = any(call.function.name in _LOOKUPS for call in execution.callees)
         if has_its_own_lookup or type(key) is ObjectCopy or not is_whole(key):
             return MISSING  # the copy of such a key may find another entry

@@ -165,7 +165,8 @@ class Record:
         self.steps.append(step)
         self._running.append(_Running(step, [], []))
         was_watching, self.is_watching = self.is_watching, not self._focus.is_strict or self._focus.has(step)
-        sys.settrace(self.trace)  # Python drops a tracer that raises, as in a RecursionError
+        if sys.gettrace() != self.trace:  # debugpy warns of each call, which would count as the node's print
+            sys.settrace(self.trace)  # Python drops a tracer that raises, as in a RecursionError
         self._spend(WORK_OF_A_STEP)
         if self._focus.is_strict and self.is_watching and not step.is_start:
             self.note_changes()  # those of the steps before it, so no statement gets the blame
@@ -345,13 +346,9 @@ class Record:
             if event == "line" and frame.f_lineno == lines[-1] and (call is None or call.executions):
                 return on_line  # from Python 3.12 on, each turn of a comprehension comes here
             self.note_changes()
-            if (
-                call is not None
-                and event == "line"
-                and len(self.log.executions) >= EXECUTIONS_MAX * self.effort.work
-            ):
+            if call is not None and event == "line" and self._is_full:
                 self.log.skip(frame)
-                call = None
+                call, frame.f_trace_lines = None, self.endless is not None
                 calls.pop()
             if call is not None:
                 self._log_event(call, frame, event, argument)
@@ -430,7 +427,13 @@ class Record:
     def _is_thrifty(self) -> bool:
         return self.work > THRIFTY_FROM * self.effort.work
 
+    @property
+    def _is_full(self) -> bool:
+        return len(self.log.executions) >= EXECUTIONS_MAX * self.effort.work
+
     def _is_routine(self, step: NodeStep) -> bool:
+        if self._is_full and self.endless is None:
+            return True
         if self._focus.is_strict:
             return not self.is_watching
         return self._is_thrifty and not self._focus.has(step)

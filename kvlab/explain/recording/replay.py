@@ -25,7 +25,7 @@ from kvlab.script.commands import Wait
 from kvlab.script.parse import Scenario
 from kvlab.script.run import Report, run_scenario
 from kvlab.script.step_result import Step
-from kvlab.trace.events import AnyEvent
+from kvlab.trace.events import AnyEvent, Said
 from kvlab.usercode.loop_guard import Guard
 from kvlab.world.sim import SimWorld
 
@@ -142,10 +142,11 @@ def _recorded(
 
 
 def _outline(events: Sequence[AnyEvent], end_ms: float) -> list[tuple[object, ...]]:
+    """Leave out the prints. A printed stack, for example, also has the frames of the recording."""
     return [
         (type(event), *[getattr(event, name, None) for name in _COMPARED_FIELDS])
         for event in events
-        if event.at_ms < end_ms + MARGIN_MS / 2
+        if event.at_ms < end_ms + MARGIN_MS / 2 and type(event) is not Said
     ]
 
 

@@ -25,7 +25,7 @@ from kvlab.text.cells import without_controls
 
 NO_LINE = "None of your lines runs in this event."
 PASSES, SURVIVES = "This run passes.", "Your code survives this day."
-ANOTHER_WAY = "This time, the run went another way. Does your code loop over a set? Check it again."
+ANOTHER_WAY = "This time, the run went another way. Check it again."
 
 
 class Command(StrEnum):

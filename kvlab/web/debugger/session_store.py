@@ -16,7 +16,7 @@ from kvlab.web.debugger.failure_summary import summary_of
 from kvlab.web.debugger.schema import RunView
 from kvlab.web.debugger.session import DebugSession
 
-ANOTHER_WAY = "This time, the run went another way. Does your code loop over a set?"
+ANOTHER_WAY = "This time, the run went another way."
 
 _sessions: dict[str, DebugSession] = {}  # "check" and "live"
 
