@@ -8,13 +8,13 @@ import json
 import re
 from collections import defaultdict
 from datetime import datetime
-from os.path import commonprefix
 
 import msgspec
 from msgspec.structs import replace
 
 from kvlab.grade.roster.lookup import NUMBERED, Names, Student, key_of
 from kvlab.grade.uploads.archives import File, Place
+from kvlab.text.prefix import common_prefix
 from kvlab.text.textfile import text_of
 
 
@@ -152,7 +152,7 @@ def _title(whos: set[str], files: list[File], names: Names) -> str:
     it's what all names begin with. One name alone can't show that: only numbers go with its first word."""
     receipts = [file.content for file in files if re.search(r"_attempt_[\d-]+\.txt$", file.name)]
     told = {login for one in receipts for login in re.findall(r"\((\S+)\)", text_of(one[:200]))}
-    start = commonprefix(list(whos))  # noqa: RUF071  # these aren't paths
+    start = common_prefix(*whos)
     titles = [start[: cut.end()] for cut in re.finditer("_", start)]
     fits = {title: sum(who.removeprefix(title) in told for who in whos) for title in titles}
     if not any(fits.values()):

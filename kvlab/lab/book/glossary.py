@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import re
 from functools import cache
-from os.path import commonprefix
 
 from kvlab.script.find_demos import chapters_folder
+from kvlab.text.prefix import common_prefix
 
 PATH = chapters_folder().parent / "docs" / "glossary.md"
 ENTRY = re.compile(r"^\*\*(.+)\*\*\n: +(.+(?:\n +\S.*)*)", re.MULTILINE)
@@ -24,7 +24,7 @@ def look_up(term: str) -> tuple[str, str] | None:
     """Return the entry that begins most like this term, or None if there is none."""
 
     def shared(name: str) -> int:
-        return len(commonprefix([name.lower(), term.lower()]))  # noqa: RUF071  # these aren't paths
+        return len(common_prefix(name.lower(), term.lower()))
 
     fitting = [name for name in entries() if shared(name) >= max(len(name) - ENDING_MAX, min(len(name), 4))]
     name = max(fitting, key=shared, default=None)
