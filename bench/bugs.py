@@ -24,17 +24,13 @@ from kvlab.config import ClusterConfig
 from kvlab.course.projects.project import CheckKind, find
 from kvlab.design.examples import example
 from kvlab.design.loader import declared
-from kvlab.explain.explanation import Explanation
-from kvlab.explain.pipeline import explain
 from kvlab.fuzz.judge import Kind
 from kvlab.fuzz.search import SIZES, hurried, search
 from kvlab.promises import DENIED, Promised
-from kvlab.script.validate import read_scenario
 from kvlab.stages import find as find_stage
 from tests.helpers.variants import design_files
 from tests.pitfalls.designs import DESIGNS, PLANTED
 from tests.projects import designs
-from tests.real_bugs import cites_the_bug, cites_the_method
 
 REAL = DESIGNS.parents[1] / "real_bugs"
 GROUPS = ("wrong", "planted", "unseen", "book", "blind", "right")
@@ -50,7 +46,6 @@ def measure(groups: Iterable[str] = GROUPS) -> Iterator[Figure]:
                 yield from _found(group, list(PLANTED.values()), folder)
             else:
                 yield from _found(group, design_files(REAL / group), folder)
-                yield from _explained(group, folder)
 
 
 def _found(group: str, paths: list[Path], folder: str) -> Iterator[Figure]:
@@ -60,26 +55,6 @@ def _found(group: str, paths: list[Path], folder: str) -> Iterator[Figure]:
     yield Figure(f"{group}: found within {SOON_S} s", [sum(took <= SOON_S for took, _ in found)], of)
     if found:
         yield Figure(f"{group}: from the command to its small counterexample", [end for _, end in found], "s")
-
-
-def _explained(group: str, folder: str) -> Iterator[Figure]:
-    """Explain the runs that the search has just saved, and the scenarios that were written for each bug."""
-    wrong = design_files(REAL / group)
-    saved = [(path, run) for path in wrong for run in Path(folder).glob(f"fuzz-{path.stem}-*.scenario")]
-    proofs = [(path, REAL / "proofs" / f"{path.stem}.scenario") for path in wrong]
-    for name, runs in (("the search's runs", saved), ("the proofs", proofs)):
-        acts, methods, times = [], [], []
-        for path, run in runs:
-            scenario, began = read_scenario(run, trusted=True), time.monotonic()
-            why = explain(scenario)
-            times.append(time.monotonic() - began)
-            if isinstance(why, Explanation):
-                acts.append(cites_the_bug(why, path, scenario))
-                methods.append(cites_the_method(why, path))
-        of = f"of {len(runs)}"
-        yield Figure(f"{group}, {name}: the explanation cites the faulty method", [methods.count(True)], of)
-        yield Figure(f"{group}, {name}: the explanation tells the wrong act", [acts.count(True)], of)
-        yield Figure(f"{group}, {name}: one explanation", times, "s")
 
 
 def _fuzzed(path: Path, folder: str) -> tuple[float, float] | None:

@@ -280,7 +280,7 @@ def _short(one: Graded) -> Graded:
         failure, measurement = check.failure, check.measurement if may_be_an_example else None
         if failure is not None:
             run = failure.counterexample if may_be_an_example else None
-            run = run and replace(run, scenario="", printed=Prints(), explanation=None)
+            run = run and replace(run, scenario="", printed=Prints(), steps=())
             failure = replace(failure, diagram=(), printed=(), scenario="", counterexample=run)
         name, rule = sys.intern(check.name), sys.intern(check.rule)
         return Check(

@@ -8,7 +8,6 @@ from typing import Literal
 import msgspec
 
 from kvlab.explain.counterexample import Counterexample
-from kvlab.explain.explanation import Explanation
 from kvlab.explain.no_steps import NONE_FOUND
 from kvlab.world.print_capture import Prints
 
@@ -78,10 +77,6 @@ class Failure(msgspec.Struct, frozen=True, kw_only=True):
     """Where to look in a chapter's piece: at the mistake, or else at the function that has failed."""
     needs_why: bool = False
     """`why` says more than the explanation does, such as which chapter's promise is broken."""
-
-    @property
-    def explanation(self) -> Explanation | None:
-        return self.counterexample.explanation if self.counterexample else None
 
     @property
     def place(self) -> str:

@@ -22,12 +22,11 @@ def as_json(verdict: PieceVerdict) -> str:
         del results[name]
     for check, fields in zip(verdict.checks, results["checks"], strict=True):
         if check.failure is not None:
-            why = check.failure.explanation
             found = check.failure.counterexample
             fields["failure"] |= {
-                "headline": why.headline if why else "",
+                "headline": found.headline if found and found.steps else "",
                 "counterexample": found.as_json() if found else None,
-                "steps": why.steps() if why else [],
+                "steps": msgspec.to_builtins(found.steps) if found else [],
             }
     return json.dumps(results)
 

@@ -16,8 +16,7 @@ from kvlab.explain.events.event import Event, sentence_of
 from kvlab.explain.events.event_list import MARKED_MAX, EventList
 from kvlab.explain.events.node_state import NodeState
 from kvlab.explain.events.run_index import Phase, RunIndex, Stop
-from kvlab.explain.events.selection import Recording, key_of
-from kvlab.explain.excerpt import all_client_names, client_names
+from kvlab.explain.events.selection import Recording, client_names, key_of
 from kvlab.explain.recording.steps import Execution
 from kvlab.explain.text.executions import ExecutionWords
 from kvlab.explain.text.words import CHARACTERS_MAX, full_text
@@ -34,7 +33,7 @@ class Inspector:
         self.key = key_of(recording) if live_key is None else live_key
         self.marked = self.index.suspects[:MARKED_MAX]
         self.menus = Menus(record.log, self.key, self.index)
-        clients = all_client_names(findings) if findings else client_names(record, None)
+        clients = client_names(record, findings)
         about = frozenset({self.key, getattr(found and found.violation, "peer", "")})
         self._values = CallValues(ExecutionWords(record, clients, about, ROOM, ROOM), self.marked)
         self._variables = VariableLists(record, self.key, self._state)

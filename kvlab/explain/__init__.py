@@ -4,11 +4,9 @@
 
 1. recording/  replay the scenario, and trace what each statement of the design reads, writes and sends
 2. analysis/   find the operations that contradict each other, and a dynamic backward slice from there
-3. excerpt.py  choose the lines, events and notes of the report. The result is in counterexample.py
-4. text/       put all that into words, and fit it on a screen
-
-The long account (explanation.py) has a sentence for each step. rules/ makes those: start at rules/table.py.
-timeline.py arranges them for the terminal's debugger.
+3. excerpt.py  choose the lines and notes of the report
+4. events/     list what happened in the run, and tell that as a story. The result is in counterexample.py
+5. text/       put values into words, and fit the report on a screen
 
 Invariant: each sentence is made from the record of the run. None guesses the fix.
 Invariant: a sentence says "no" or "nowhere" only if that is certain.

@@ -9,20 +9,32 @@ from enum import StrEnum
 
 import msgspec
 
-from kvlab.explain.explanation import Explanation
 from kvlab.explain.no_steps import NoSteps
 from kvlab.explain.violation import Violation
 from kvlab.world.print_capture import Prints
 
 
 class SceneEvent(msgspec.Struct, frozen=True):
-    """A fault, or what a client has heard."""
+    """A part of the story: a request with its copies, a fault, or time that passes."""
 
     at_ms: float
     step: int
     """How many steps of the nodes lie before it."""
     text: str
     rank: int
+
+
+class RunStep(msgspec.Struct, frozen=True):
+    """One event of the run, for `--all` and `--json`."""
+
+    at_ms: float
+    text: str
+    node: str
+    """The node that acts. "" for a fault of the network."""
+    lines: tuple[int, ...]
+    """The lines of the reader's file that run there, the main one first."""
+    changed: tuple[str, ...]
+    """The variables whose changes the text tells."""
 
 
 class NamedValue(msgspec.Struct, frozen=True):
@@ -107,8 +119,8 @@ class Counterexample(msgspec.Struct, frozen=True, kw_only=True):
     calls: tuple[ShownCall, ...] = ()
     notes: tuple[Note, ...] = ()
     printed: Prints = Prints()
-    explanation: Explanation | None = None
-    """The long account, step by step."""
+    steps: tuple[RunStep, ...] = ()
+    """All events, of which `events` is the short form."""
     no_steps: NoSteps | None = None
     """Why there are no lines."""
 
@@ -119,7 +131,7 @@ class Counterexample(msgspec.Struct, frozen=True, kw_only=True):
         return min(lines, key=lambda line: line.rank, default=None)
 
     def as_json(self) -> dict[str, object]:
-        """Return the fields for `--json`. The explanation and the scenario have their own keys there."""
+        """Return the fields for `--json`. The steps and the scenario have their own keys there."""
         names = (
             "violation",
             "headline",

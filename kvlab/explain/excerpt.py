@@ -1,4 +1,4 @@
-"""Turn the record of a failure into what its report shows: some events, some lines with values, and notes."""
+"""Turn the record of a failure into what its report shows: some lines with values, and notes."""
 
 from __future__ import annotations
 
@@ -11,25 +11,18 @@ from kvlab.explain.analysis import anomalies
 from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.analysis.line_ranking import Earlier, Pick, block_of, familiarity_of, ranked
 from kvlab.explain.analysis.slicing_criterion import slice_of
-from kvlab.explain.counterexample import Note, NoteKind, SceneEvent, ShownCall, ShownLine
+from kvlab.explain.counterexample import Note, NoteKind, ShownCall, ShownLine
+from kvlab.explain.events.selection import client_names
 from kvlab.explain.recording.record import Record
 from kvlab.explain.recording.source_index import SourceStatement, StatementKind
 from kvlab.explain.recording.steps import Execution, NodeStep, StepKind
 from kvlab.explain.text import notes
-from kvlab.explain.text.client_names import OF_AN_OPERATION
 from kvlab.explain.text.executions import ExecutionWords
-from kvlab.explain.text.scene import Event, scene_of
-from kvlab.trace import events
 
 NOTES_MAX = 2
-CLIENTS_NAMED = 40
-"""For how many of the key's last requests a debugger looks up the client."""
-LINES_FOR_AN_EVENT = 2
-"""How many lines rank between one event and the next."""
 
 
 class Excerpt(NamedTuple):
-    events: tuple[SceneEvent, ...]
     calls: tuple[ShownCall, ...]
     notes: tuple[Note, ...]
 
@@ -47,18 +40,10 @@ def excerpt_of(
     picks = ranked(record.log, distances, required, familiarity, subject)
     about = frozenset(filter(None, (subject.key, subject.peer, *subject.written)))
     words = ExecutionWords(record, client_names(record, findings), about)
-    scene = scene_of(findings, violation) if findings else []
     return Excerpt(
-        tuple(_ranked_event(event, place) for place, event in enumerate(scene)),
         tuple(sorted(_calls(picks, words), key=lambda call: call.step)),
         tuple(note for note, _ in noted),
     )
-
-
-def _ranked_event(event: Event, place: int) -> SceneEvent:
-    """Rank a fault with the first line. Without it, the lines would show a failure that has no cause."""
-    rank = 0 if event.faults else LINES_FOR_AN_EVENT * (place + 1)
-    return SceneEvent(event.at_ms, event.order.step + 1, event.text, rank)
 
 
 def _notes(
@@ -88,27 +73,6 @@ def _notes(
             (notes.about_unused(function), None)
             for function in anomalies.never_ran(record.log, old, distances)
         )
-
-
-def client_names(record: Record, findings: Findings | None) -> dict[str, str]:
-    """Return the name of the client of each operation that has one."""
-    started = (event for _, event in record.events if isinstance(event, events.OpStarted))
-    names: dict[str, str] = {
-        event.op: event.client.capitalize()
-        for event in started
-        if not OF_AN_OPERATION.fullmatch(event.client)
-    }
-    if findings is not None:
-        for op in findings.ops:
-            names |= {step.op: findings.people.of(op) for step in findings.begun_for(op)[:1]}
-    return names
-
-
-def all_client_names(findings: Findings) -> dict[str, str]:
-    """Do the same, also for the key's requests that are no part of the failure."""
-    ops = [op for op in findings.report.history if findings.is_followed(op.key)][-CLIENTS_NAMED:]
-    of_the_key = {step.op: findings.people.of(op) for op in ops for step in findings.begun_for(op)[:1]}
-    return of_the_key | client_names(findings.record, findings)
 
 
 def _calls(picks: Sequence[Pick], words: ExecutionWords) -> Iterator[ShownCall]:

@@ -1,6 +1,6 @@
 """Explain a scenario in which a design fails.
 
-Invariant: `counterexample_of` and `explain` raise nothing but a Ctrl-C. The failure is certain before we
+Invariant: `counterexample_of` raises nothing but a Ctrl-C. The failure is certain before we
     begin, and must not get lost.
 """
 
@@ -22,14 +22,16 @@ from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.analysis.line_ranking import NO_EARLIER_FILE, Earlier
 from kvlab.explain.analysis.slicing_criterion import with_its_return
 from kvlab.explain.counterexample import Counterexample
+from kvlab.explain.events.event_list import EventList
+from kvlab.explain.events.node_state import NodeState
+from kvlab.explain.events.run_index import RunIndex
 from kvlab.explain.events.selection import Recording
+from kvlab.explain.events.story import steps_of, story_of
 from kvlab.explain.excerpt import excerpt_of
-from kvlab.explain.explanation import Explanation
 from kvlab.explain.no_steps import ANOTHER_WAY, ENDLESS, NONE_FOUND, NoSteps
 from kvlab.explain.recording.direct_replay import record_directly
 from kvlab.explain.recording.record import FOR_A_REPORT, Effort, Record
 from kvlab.explain.recording.replay import Replay, Reported, replayed
-from kvlab.explain.text.fit_to_page import page_of
 from kvlab.explain.text.headline import headline_of
 from kvlab.explain.text.violations import headline_for
 from kvlab.script.parse import Scenario
@@ -105,16 +107,25 @@ def explained(
         if findings is not None:
             violation = refined(violation, findings)
             name_clients(violation, findings)
-            page = None if record.is_partial else page_of(findings)
-            headline = (
-                headline_of(findings) if isinstance(violation, v.BrokenPromise) else headline_for(violation)
-            )
-            explanation = page if page and page.moments else None
-            found = replace(found, violation=violation, headline=headline, explanation=explanation)
-        events, calls, notes = excerpt_of(record, violation, findings, earlier)
+            is_a_history = isinstance(violation, v.BrokenPromise)
+            headline = headline_of(findings) if is_a_history else headline_for(violation)
+            found = replace(found, violation=violation, headline=headline)
+        calls, notes = excerpt_of(record, violation, findings, earlier)
+        found = replace(found, calls=calls, notes=notes, printed=record.printed.prints())
+        if _is_about_all_keys(violation):
+            return found
+        state = NodeState(record)
+        run = EventList(Recording(record, findings, found), RunIndex(record, found, state), state)
+        return replace(found, events=tuple(story_of(run)), steps=tuple(steps_of(run)))
     except Exception as error:
         return replace(found, no_steps=NoSteps.after(error))
-    return replace(found, events=events, calls=calls, notes=notes, printed=record.printed.prints())
+
+
+def _is_about_all_keys(violation: v.Violation) -> bool:
+    """Then no single request or fault leads to it, so it has no story."""
+    if isinstance(violation, v.OverBudget):
+        return violation.cost == "placement" or not violation.key
+    return isinstance(violation, v.WrongMove)
 
 
 def unexplained(violation: v.Violation, file: str | Path) -> Counterexample:
@@ -158,44 +169,18 @@ def record_of(
     return record if isinstance(record, NoSteps) else Recorded(record, None)
 
 
-def explain(
-    scenario: Scenario,
-    config: ClusterConfig | None = None,
-    *,
-    reported: Reported | None = None,
-    passed: bool = False,
-    starter: str = "",
-) -> Explanation | NoSteps | None:
-    """Return only the steps, or why there are none. Return None unless a `kvlab.Node` starts and fails.
-
-    If you have `reported` a failure, you get the steps of that one, or none.
-    With `passed`, explain the last operation even if no line fails.
-    With the text of a `starter`, also show the variables that the design adds to it.
-    """
-    try:
-        replay = replay_of(scenario, config, reported=reported, passed=passed)
-        if not isinstance(replay, Replay):
-            return replay
-        why = page_of(Findings(replay, starter))
-    except Exception as error:
-        return NoSteps.after(error)
-    return why if why.moments else NONE_FOUND
-
-
 def replay_of(
     scenario: Scenario,
     config: ClusterConfig | None = None,
     *,
-    reported: Reported | None = None,
-    passed: bool = False,
     follow: bytes | None = None,
     effort: Effort = FOR_A_REPORT,
 ) -> Replay | NoSteps | None:
-    """Do the first part of `explain`: record the run. With a key to `follow`, also one that passes."""
+    """Record a design's run up to its failure. With a key to `follow`, also one that passes."""
     config = config or config_of(scenario)
     if not is_a_design(config):
         return None
-    return replayed(scenario, without_a_step_budget(config), reported, passed, follow, effort)
+    return replayed(scenario, without_a_step_budget(config), None, False, follow, effort)
 
 
 def is_a_design(config: ClusterConfig) -> bool:

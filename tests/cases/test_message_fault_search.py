@@ -101,7 +101,7 @@ def test_lost_message_makes_a_short_scenario_that_fails_by_itself_with_any_seed(
     failure = checked(folder, project(folder), HOPES).failure
     assert failure.why.startswith("Ann writes twice. Then `keep` from n1 to n")
     assert_violation(failure, like(v.WrongRead, allowed=(("bread",),)))
-    assert failure.explanation is not None
+    assert failure.counterexample.steps
     assert "cart:7" not in failure.scenario
     assert failure.scenario.count("get cart:42") == 1
     assert fails_by_itself(folder, failure)

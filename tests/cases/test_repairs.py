@@ -32,7 +32,7 @@ def first_failure(case, edits, seed, folder, *, shrinks=False):
 def test_starter_works_on_a_good_day_and_fails_in_the_attack(case, seed, tmp_path):
     failed = first_failure(case, [], seed, tmp_path, shrinks=True)
     assert (failed.name, failed.outcome) == ("survives_the_attack", CheckOutcome.FAILED)
-    assert failed.failure.explanation.moments
+    assert failed.failure.counterexample.events
 
 
 @pytest.mark.long
@@ -85,7 +85,7 @@ def test_failure_after_a_day_of_waiting_is_explained(tmp_path):
     edits = WRONG["moving-day"]["remembers only in memory"]
     failure = first_failure("moving-day", edits, 1, tmp_path, shrinks=True).failure
     assert "wait 1440m" in failure.scenario
-    assert any("deletes store['cart:42']" in moment.text for moment in failure.explanation.moments)
+    assert any("deletes store['cart:42']" in moment.text for moment in failure.counterexample.events)
 
 
 @pytest.mark.long

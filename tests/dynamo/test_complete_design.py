@@ -12,7 +12,6 @@ from kvlab.config import ClusterConfig
 from kvlab.config_check import checked
 from kvlab.design.examples import example
 from kvlab.design.loader import declared
-from kvlab.explain.explanation import ROWS
 from kvlab.fuzz.judge import Kind
 from kvlab.fuzz.pipeline import find_counterexample
 from kvlab.fuzz.search import RUNS_WITH_MORE, hurried, search
@@ -63,12 +62,11 @@ def test_day_catches_the_mistake(name, tmp_path):
 @pytest.mark.parametrize(
     "name", [name for name in MISTAKES if name.startswith(("clocks", "trees")) or not MISTAKES[name].day]
 )
-def test_search_finds_the_mistake_and_explains_it_on_one_screen(name, tmp_path):
+def test_search_finds_the_mistake_and_explains_it(name, tmp_path):
     *_, small = find_counterexample(runs_of(MISTAKES[name].planted(tmp_path), range(1, 11)))
     assert small.kind is Kind.VIOLATED
     assert small.why is not None, small.no_steps
-    assert any(moment.lines for moment in small.why.moments)
-    assert len(small.why.lines()) <= ROWS
+    assert any(moment.lines for moment in small.why.steps)
 
 
 def test_write_goes_on_to_other_servers_when_two_cables_are_cut():

@@ -1,4 +1,4 @@
-"""Small designs, and a run for each rule that chooses or words a sentence. Their lines begin at line 3."""
+"""Small designs, and a run for each kind of sentence in a story. Their lines begin at line 3."""
 
 COPIES = """
     async def put(self, key, value):
@@ -68,8 +68,6 @@ CACHE = """
     async def read(self, key):
         return self.store.get(key)
 """
-STARTER = "class Mine:\n    cache = {}"
-"""What the designs with a cache are repairs of. So `dirty` is new."""
 OVERTAKEN = (
     "inbox read_ok; begin get k via n2 as ben; begin put k bread via n1 as ann; begin get k via n2 as cleo; "
     "deliver read_ok from n1 to n2; begin get k via n2 as ben; check linearizable"
@@ -105,37 +103,6 @@ MEMORY = """
     async def get(self, key):
         return self.carts.get(key) if self.due and self.count >= 0 else None
 """
-LOG = """
-    async def put(self, key, value):
-        self.disk.log.extend([("first", 0), (key, value), ("last", 0)])
-        self.disk["count"] = len(self.disk.log)
-        if value == "applied":
-            self.store[key] = value
-        self.spawn(self.tidy, value)
-    async def tidy(self, value):
-        await self.sleep(5)
-        del self.disk.log[:]
-        if value == "replaced":
-            self.disk.log.append(("other", 1))
-        self.disk["count"] = 0
-    async def get(self, key):
-        return None if self.store else dict(self.disk.log).get(key)
-"""
-COUNTERS = """
-    async def put(self, key, value):
-        self.disk["round"], self.disk["vote"], self.disk["term"] = 5, "n1", 1
-        self.store[key] = value
-        for method in (self.lower, self.advance):
-            await self.sleep(20)
-            await self.call("n1", method)
-    async def lower(self):
-        self.disk["round"] = 2
-    async def advance(self):
-        self.disk["vote"] = None
-        self.disk["term"] = 2
-    async def get(self, key):
-        return self.store[key] if self.disk["vote"] or self.disk["round"] > 2 else None
-"""
 VERSIONS = """
     async def put(self, key, value):
         await self.majority(self.keep, key, (self.now(), 0), value)
@@ -146,36 +113,6 @@ VERSIONS = """
     async def keep(self, key, version, value):
         if version > self.disk.get(key, (0, 0)) and self.disk.get("limit", 9) > 0:
             self.disk[key], self.store[key] = version, value
-"""
-FORWARDS = """
-    async def put(self, key, value):
-        await self.call("n1", self.lead, key, value)
-    async def lead(self, key, value):
-        if "closed" not in self.disk:
-            self.send("n2", self.keep, key, value)
-    async def keep(self, key, value):
-        if key not in self.store:
-            self.store[key] = value
-    async def get(self, key):
-        return await self.call("n1", self.gather, key)
-    async def gather(self, key):
-        return (await self.each(["n2", "n3"], self.read, key))["n2"]
-    async def read(self, key):
-        return self.store.get(key)
-"""
-STUCK = """
-    def __init__(self):
-        self.open, self.turn, self.other = True, 0, 0
-    async def put(self, key, value):
-        self.turn += self.other
-        await self.call("n1", self.keep, key, value)
-    async def keep(self, key, value):
-        self.other += 1
-        await self.sleep(1)
-        await self.until(lambda: self.turn == 0 and self.open)
-        self.open = False
-    async def get(self, key):
-        raise kvlab.Failed("closed")
 """
 ROLES = """
     def __init__(self):
@@ -210,26 +147,6 @@ SLOW = """
     async def keep(self, key, value):
         self.store[key] = value
 """
-TWICE = """
-    async def put(self, key, value):
-        self.disk["leader"] = None
-        self.disk.log.append(value)
-        self.disk.log.append("end")
-    async def get(self, key):
-        return self.disk["leader"]
-"""
-FULL = """
-    def __init__(self):
-        self.disk["version"], self.disk["room"] = (1, 0), 0
-    async def put(self, key, value):
-        await self.call("n2", self.keep, key, (2, 0), value)
-    async def get(self, key):
-        return self.store.get(key)
-    async def keep(self, key, version, value):
-        newer = version > self.disk["version"]
-        if newer and self.disk["room"]:
-            self.store[key] = value
-"""
 CHAIN = """
     async def put(self, key, value):
         self.store[key] = value
@@ -252,29 +169,6 @@ CHAIN = """
             self.spawn(self.wipe)
     async def wipe(self):
         self.store.pop("k")
-"""
-SWITCHED = CHAIN.replace('store.pop("k")', 'disk["off"] = True').replace(
-    "return self", 'return None if "off" in self.disk else self'
-)
-LISTS = """
-    async def put(self, key, value):
-        self.store[key] = value
-        await self.call(self.me, self.note, key)
-        self.disk["done"] = True
-    async def note(self, key):
-        self.disk["hidden", key] = True
-    async def get(self, key):
-        return None if [name for name in self.disk if key in name] else self.store[key]
-"""
-CODED = """
-    async def put(self, key, value):
-        await self.majority(self.keep, key, value)
-    async def get(self, key):
-        self.show("reader")
-        return self.disk[key][2:] if key in self.disk else None
-    async def keep(self, key, value):
-        self.disk[key] = f"1:{value}"
-        self.disk.log.append(value if self.me == "n1" else value.encode())
 """
 REFUSES = """
     async def put(self, key, value):
@@ -325,13 +219,12 @@ GOSSIPS = """
             for peer in self.peers:
                 self.send(peer, self.merge, dict(self.store))
 """
-GOSSIPS_ONCE = GOSSIPS.replace("while True:", "for _ in [1]:").replace("5000", "5")
 GOSSIPS_KEYS = (
     GOSSIPS.replace("5000", "50")
     .replace("dict(self.store)", "list(self.store)")
     .replace("self.store.update(values)", "pass")
 )
-APART = "wait 20ms; put k milk via n1; wait 200ms; check convergence"
+APART = "wait 20ms; put k milk via n1; wait 2s; check convergence"
 MISS = "put k milk via n1; get k via n3; check linearizable"
 LATER = "put k milk via n1; wait 100ms; get k via n1; check linearizable"
 
@@ -401,30 +294,12 @@ CASES = {
         AT_N1,
         "put k milk via n2; pause n1; wait 20ms; resume n1; expect get k via n2 = eggs",
     ),
-    "a restart names the value first and a timer last": (
-        MEMORY,
-        "put k milk via n1; wait 9ms; kill n1; restart n1; get k via n1; check linearizable",
-    ),
-    "a restart changes what a short form leaves out": (
-        MEMORY,
-        "put k eggs via n1; wait 9ms; kill n1; restart n1; get k via n1; check linearizable",
-    ),
-    "a log drops the value": (LOG, LATER),
-    "a log replaces the value": (LOG, LATER.replace("milk", "replaced")),
-    "a log may forget what the store has": (LOG, LATER.replace("milk", "applied")),
-    "something saved goes back": (COUNTERS, LATER),
     "a clock is ahead": (
         VERSIONS,
         "skew n1 5s; skew n3 1s; wait 9ms; put k milk via n1; put k eggs via n2; get k via n2; "
         "check linearizable",
     ),
-    "a node that passes the value on doesn't turn it away": (
-        FORWARDS,
-        "put k milk via n3; wait 9ms; put k eggs via n3; wait 9ms; get k via n3; check linearizable",
-    ),
-    "a write waits for two variables": (STUCK, "put k milk via n2; put k eggs via n2; expect result = ok"),
     "a crash comes after two answers": (COPIES.replace("return True", "return 1 / 0"), "del k via n2"),
-    "a read is refused": (STUCK, "expect get k via n2 = milk"),
     "two nodes take a role": (
         ROLES,
         "wait 110ms; put k milk via n1; wait 100ms; get k via n2; put j tea via n3; check linearizable",
@@ -439,13 +314,6 @@ CASES = {
         "hold keep to n3 lost; at 1ms put k eggs via n1; at 9ms get k via n1; at 30ms get k via n3; "
         "wait 200ms; check linearizable",
     ),
-    "two writes end at one moment": (
-        LOG,
-        "at 1ms put k eggs via n1; at 1ms put k milk via n1; at 3ms get k via n1; at 50ms get k via n1; "
-        "wait 60ms; check linearizable",
-    ),
-    "a value is long": (COPIES, f"cut from n1 to n3; {MISS.replace('milk', 'milk' * 50)}"),
-    "a first None doesn't go back and a log has its last line": (TWICE, LATER),
     "a clock is right again": (
         VERSIONS,
         "skew n1 5s; skew n2 1s; wait 9ms; skew n2 0s; put k milk via n1; put k eggs via n2; get k via n2; "
@@ -474,13 +342,7 @@ CASES = {
         "hold keep to n3 for 9ms as a; hold read to n2 as b; put j tea via n1; wait 20ms; slow n1 90ms; "
         "put k milk via n1; release b; wait 9ms; expect get k via n3 = eggs",
     ),
-    "a node turns away a larger version": (FULL, LATER),
     "a task depends on what has started it": (CHAIN, LATER.replace("n1", "n2")),
-    "a loop over the disk reads each entry": (LISTS, LATER),
-    "two long values begin alike": (
-        COPIES,
-        f"put k {'milk' * 12}1 via n1; cut from n1 to n3; put k {'milk' * 12}2 via n1; check convergence",
-    ),
     "a restart ends a role": (
         ROLES,
         "wait 110ms; put k milk via n1; kill n1; restart n1; wait 9ms; get k via n1; check linearizable",
@@ -489,7 +351,6 @@ CASES = {
         AT_N1.replace("key, value)\n", "key, value)\n        raise kvlab.Failed('no')\n"),
         "put k milk via n2; get k via n3; check failed-is-failed",
     ),
-    "causes are told up to three variables away": (SWITCHED, LATER.replace("n1", "n2")),
     "a fault after the crash is left out": (
         AT_N1.replace("] = value", "] += value"),
         "pause n3; wait 9ms; put k milk via n2; wait 50ms; kill n2; wait 50ms",
@@ -499,12 +360,6 @@ CASES = {
         "put j tea; expect get j = tea; cut from n1 to n3; put k milk via n1; get j; check convergence",
     ),
     "a write should have failed": (COPIES, "put k milk via n1; put k eggs via n2; expect result = failed"),
-    "a key of one part keeps its brackets": (LISTS.replace('"hidden", key', "key,"), LATER),
-    "a value is inside a text or bytes": (CODED, f"cut from n1 to n3; {MISS}"),
-    "a value is only inside other texts": (
-        CODED.replace('value if self.me == "n1" else ', ""),
-        f"cut from n1 to n3; {MISS}",
-    ),
     "another key has the same value": (COPIES, f"put j milk via n1; wait 9ms; cut from n1 to n3; {MISS}"),
     "a value rots": (COPIES, "put k milk; wait 9ms; rot k at n2; put j tea; rot j at n1; check convergence"),
     "a value rots before it is read": (COPIES, "put k milk; rot k at n1; get k via n1; check linearizable"),
@@ -515,15 +370,6 @@ CASES = {
         "put k bread via n3; wait 10ms; put k milk via n1; get k via n1; wait 500ms; get k via n1; "
         "check monotonic-reads",
     ),
-    "the other write is inside a text": (
-        TELLS_LATER.replace("store[key] = value", "disk[key] = f'1:{value}'").replace(
-            "self.store.get(key)", "self.disk[key][2:]"
-        ),
-        "put k bread via n3; wait 10ms; put k milk via n1; wait 500ms; expect get k via n1 = milk",
-    ),
-    "the gossip hasn't come yet": (GOSSIPS, APART),
-    "the gossip hasn't come before the read": (GOSSIPS, f"wait 20ms; {MISS}"),
-    "the gossip has ended": (GOSSIPS_ONCE, APART),
     "the gossip lacks the value": (GOSSIPS_KEYS, APART),
     "clients keep their names": (
         COPIES,
@@ -534,23 +380,12 @@ CASES = {
         COPIES,
         "cut from n1 to n3; put k milk via n1 as zoe; get k via n3 as zoe; check linearizable",
     ),
-    "a log grows too long to copy": (
-        LOG.replace('("first", 0), ', '*[("first", 0)] * 900, ').replace(
-            "del self.disk.log[:]", "self.store['j'] = 'x'"
-        ),
-        LATER,
-    ),
     "a message takes effect twice": (
         AT_N1,
         "hold keep from n2 copies as h; put k milk via n2; put k eggs via n1; wait 100ms; release h; "
         "wait 1ms; get k via n1; check linearizable",
     ),
     "a second read clears the flag of a cache": (CACHE, f"put k milk via n1; {OVERTAKEN}"),
-    "a cache keeps that a key is missing": (CACHE, OVERTAKEN),
-    "a message finds nothing to forget": (
-        CACHE.replace("        self.dirty = True\n", ""),
-        f"put k milk via n1; {OVERTAKEN}",
-    ),
     "a retry comes back with an error": (
         RETRIES,
         "hold all from n1 to n2 for 10ms lost as h; put k milk via n2; get k via n1; check failed-is-failed",
@@ -582,10 +417,6 @@ CASES = {
         "deliver forget from n1 to n2; deliver forget from n3 to n2; expect get k via n2 = bread",
     ),
     "gossip keeps a dead node alive": (GOSSIP, "wait 100ms; kill n3; wait 800ms; expect n1 sees n3 = failed"),
-    "a node has too many keys": (
-        COPIES,
-        "put j eggs via n1; put k milk via n1; wait 9ms; expect keys at n2 = 1",
-    ),
     "a day passes": (
         AT_N1,
         "put k milk via n2; hold keep from n2 as h; put k eggs via n2; pause n3; wait 1440m; resume n3; "

@@ -1,11 +1,7 @@
 import pytest
 
-from kvlab.explain.analysis.classify import crash_of, violation_of
-from kvlab.explain.pipeline import counterexample_of, explain
-from kvlab.explain.recording.replay import run_world
-from kvlab.script.run import config_of
 from kvlab.script.validate import validated
-from kvlab.world.sim import SimWorld
+from tests.explain.small import explain
 
 
 @pytest.fixture
@@ -44,11 +40,7 @@ def explained(scenario_of):
 @pytest.fixture
 def found_in(scenario_of):
     def run(methods, lines, before="", **more):
-        scenario = scenario_of(methods, lines, before)
-        world = SimWorld(config := config_of(scenario))
-        failure = run_world(scenario, world).report.failure
-        violation = crash_of(world.fault) if world.fault else violation_of(failure)
-        found = counterexample_of(violation, scenario, config, **more)
+        found = explain(scenario_of(methods, lines, before), **more)
         assert found.no_steps is None
         return found
 

@@ -1,9 +1,13 @@
 """The smallest wrong design, and a run that breaks it. Its lines begin at line 3."""
 
+from kvlab.explain.analysis.classify import crash_of, violation_of
 from kvlab.explain.analysis.failure_facts import Findings
-from kvlab.explain.pipeline import replay_of
+from kvlab.explain.pipeline import counterexample_of, replay_of
+from kvlab.explain.recording.replay import run_world
 from kvlab.explain.text.report import report_rows
 from kvlab.explain.text.words import name_of, short
+from kvlab.script.run import config_of
+from kvlab.world.sim import SimWorld
 
 COPIES = """
     async def put(self, key, value):
@@ -16,8 +20,16 @@ COPIES = """
 STALE = "partition n3 | n1 n2; put k milk via n1; get k via n3; check linearizable"
 
 
-def texts(why):
-    return [moment.text for moment in why.moments]
+def explain(scenario, **more):
+    """Return the counterexample of a scenario that fails."""
+    world = SimWorld(config := config_of(scenario))
+    failure = run_world(scenario, world).report.failure
+    violation = crash_of(world.fault) if world.fault else violation_of(failure)
+    return counterexample_of(violation, scenario, config, **more)
+
+
+def story(found):
+    return [event.text for event in found.events]
 
 
 def at_the_end(scenario, node):

@@ -1,8 +1,4 @@
-"""Every sentence of an explanation is true: a plain run of the same scenario bears it out.
-
-Only a `kvlab.Node` gets an explanation. So the mistakes that are patched into the ten stages aren't here.
-test_real_bugs.py does the same for the real bugs.
-"""
+"""Every sentence of a story is true: a plain run of the same scenario bears it out."""
 
 import ast
 import re
@@ -15,13 +11,12 @@ import kvlab
 from kvlab.course.exercise_interface import our_cases
 from kvlab.course.projects import budget_checks
 from kvlab.course.projects.project import CheckSpec, find
-from kvlab.course.verdict import CheckOutcome
 from kvlab.design.examples import AFTER_CHAPTER, STEPS
-from kvlab.explain.explanation import Explanation
-from kvlab.explain.pipeline import explain
-from kvlab.explain.violation import TooSlow
+from kvlab.explain.pipeline import counterexample_of
+from kvlab.script.run import config_of
 from kvlab.script.validate import validated
 from tests.explain.sentences import falsehoods
+from tests.explain.small import explain
 from tests.helpers.seeds import sample
 from tests.helpers.variants import design_file, design_files
 from tests.projects.designs import SUBTLE, design
@@ -88,7 +83,12 @@ def defines_a_node(path):
     return any(ast.unparse(base) in ("kvlab.Node", "Node") for one in classes for base in one.bases)
 
 
-@pytest.mark.parametrize("path", sorted(FAILING.values()), ids=lambda path: path.stem)
+@pytest.mark.sweep
+@pytest.mark.parametrize(
+    "path",
+    [*sorted(FAILING.values()), *sample([PROOFS / f"{one.stem}.scenario" for one in REAL], 5)],
+    ids=lambda path: path.stem,
+)
 def test_every_sentence_is_true(path):
     scenario, explanation = explained(path)
     assert falsehoods(scenario, explanation) == []
@@ -96,14 +96,11 @@ def test_every_sentence_is_true(path):
 
 def assert_true(project, piece, name, only):
     check = checked(project, piece, only)
-    explanation = None
-    if check.outcome is not CheckOutcome.ENDLESS:
+    if (name, only) not in NO_EXPLANATION:
         scenario = validated(check.failure.scenario, folder=piece.parent)
-        explanation = explain(scenario, passed=isinstance(check.failure.counterexample.violation, TooSlow))
-    if (name, only) in NO_EXPLANATION:
-        assert not isinstance(explanation, Explanation)
-    else:
-        assert falsehoods(scenario, explanation) == []
+        found = counterexample_of(check.failure.counterexample.violation, scenario, config_of(scenario))
+        assert falsehoods(scenario, found) == []
+    assert not check.passed
 
 
 @pytest.mark.sweep
@@ -132,74 +129,18 @@ def test_every_sentence_about_an_interrupted_solution_is_true(mistake, tmp_path)
     assert_true(alone, changed(tmp_path, name, old, new), name, "alone")
 
 
-SMALL = """
-import kvlab
-
-class Small(kvlab.Node):
-    busy = False
-
-    async def put(self, key, value):
-        await self.majority(self.keep, key, value)
-
-    async def get(self, key):
-        return self.store.get(key)
-
-    async def keep(self, key, value):
-        await self.until(lambda: not self.busy)
-        self.busy = value == "last"
-        if value == "bad":
-            print("got", value)
-            self.store[key] += value
-        self.store[key] = value
-"""
-RARE = {
-    "crashes": "put k bad via n1",
-    "still waits": "put k last via n1; wait 10ms; put k eggs via n1; expect result = ok",
-    "The end breaks": "partition n3 | n1 n2; put k milk via n1; wait 1s; heal; check convergence",
-    "is paused": "pause n3; hold all to n3 lost; put k milk via n1; wait 100ms; resume n3; get k via n3; "
-    "check linearizable",
-    "stored that before": "hold keep from n2 copies as h; put k milk via n2; put k eggs via n1; wait 100ms; "
-    "release h; wait 1ms; get k via n1; check linearizable",
-    "from its backup": "backup n3; put k milk via n3; wait 1s; kill n3; restart n3 backup; "
-    "expect get k via n3 = milk",
-    "has no power": "put k milk via n1; wait 1s; blackout n3; put k eggs via n1; wait 1s; restart n3; "
-    "get k via n3; check linearizable",
-}
-
-
-@pytest.mark.parametrize("words", RARE)
-def test_sentences_that_those_designs_rarely_get_are_true(words, tmp_path):
-    (tmp_path / "small.py").write_text(SMALL, encoding="utf-8")
-    lines = ["cluster stage=small.py nodes=3 timeout=200ms", *RARE[words].split("; ")]
-    scenario = validated("\n".join(lines), folder=tmp_path)
-    explanation = explain(scenario)
-    assert any(words in text for text in [explanation.headline, *(one.text for one in explanation.moments)])
-    assert falsehoods(scenario, explanation) == []
-
-
 LIES = {
-    "sender": lambda text: re.sub(r"from n(\d) and (?!n)", lambda n: f"from n{int(n[1]) % 3 + 1} and ", text),
-    "value": lambda text: re.sub(r"'u\d'", "'u9'", text),
-    "line": lambda text: re.sub(r"line (\d+)", lambda line: f"line {int(line[1]) - 1}", text),
+    "server": lambda text: re.sub(r"n\d", "n9", text, count=1),
+    "value": lambda text: re.sub(r"'u\d'", "'u9'", text, count=1),
+    "outcome": lambda text: text.replace("hears ok", "hears failed"),
     "form": lambda text: f"{text} All is well.",
 }
 
 
-@pytest.mark.parametrize("lie", LIES)
-def test_each_sentence_with_a_lie_is_caught(lie):
+def test_each_sentence_with_a_lie_is_caught():
     scenario, true = explained(PROOFS / "dynamo_wall_clock.scenario")
-    texts = [LIES[lie](moment.text) for moment in true.moments]
-    moments = [
-        replace(moment, text=text, lines=tuple(map(int, re.findall(r"line (\d+)", text))))
-        for moment, text in zip(true.moments, texts, strict=True)
-    ]
-    lies = sum(moment.text != text for moment, text in zip(true.moments, texts, strict=True))
-    assert len(falsehoods(scenario, replace(true, moments=tuple(moments)))) == lies > 0
-
-
-def test_headline_in_another_order_and_table_with_another_value_are_caught():
-    scenario, true = explained(PROOFS / "dynamo_wall_clock.scenario")
-    heading, (name, _, *others) = true.ending
-    headline = true.headline.replace("Later", "Meanwhile")
-    false = replace(true, headline=headline, ending=(heading, (name, "-", *others)))
-    assert len(falsehoods(scenario, false)) == 2
+    assert falsehoods(scenario, true) == []
+    for name, lie in LIES.items():
+        false = [replace(one, text=lie(one.text)) for one in true.events if lie(one.text) != one.text]
+        caught = {text.split()[0] for text in falsehoods(scenario, replace(true, events=false))}
+        assert caught == {f"{one.at_ms:.1f}" for one in false} != set(), name

@@ -8,7 +8,7 @@ from kvlab.fuzz.judge import judge
 from kvlab.fuzz.plan import calm_plan
 from kvlab.fuzz.report import counterexample
 from kvlab.fuzz.search import hurried
-from tests.explain.small import at_the_end, texts
+from tests.explain.small import at_the_end
 
 pytestmark = pytest.mark.long
 
@@ -33,6 +33,10 @@ GOSSIPS = """
 LONG_AFTER = "wait 5s; put k milk via n1; wait 5s; check convergence"
 
 
+def lines_that_store(found, node):
+    return next(step.lines for step in found.steps if f"{node} stores 'milk'" in step.text)
+
+
 @pytest.fixture(autouse=True)
 def _small_limits(monkeypatch):
     monkeypatch.setattr("kvlab.explain.recording.record.THRIFTY_FROM", 20_000)
@@ -43,7 +47,7 @@ def test_background_step_that_saves_the_key_keeps_its_line_and_a_large_attribute
     explained, scenario_of
 ):
     why = explained(GOSSIPS, LONG_AFTER)
-    assert "n2 gets hear from n1 and sets store['k'] = 'milk' (line 18)." in texts(why)
+    assert 18 in lines_that_store(why, "n2")
     variables = at_the_end(scenario_of(GOSSIPS, LONG_AFTER), "n1")
     assert variables["self.table"] == "..."
     assert int(variables["self.beat"]) > 50
@@ -54,21 +58,19 @@ def test_customers_of_other_keys_are_routine_too(explained):
         "sleep(50)", "sleep(5000)"
     )
     why = explained(methods, "put cart milk via n1; load 1500/s for 1s fill=z; wait 3s; check convergence")
-    assert "n1 sets store['cart'] = 'milk' (line 7)." in texts(why)
+    assert 7 in lines_that_store(why, "n1")
 
 
 def test_routine_has_a_limit_too(explained, monkeypatch):
     monkeypatch.setattr("kvlab.explain.recording.record.ROUTINE_MAX", 1000)
-    assert explained(GOSSIPS, LONG_AFTER) == TOO_COSTLY
+    assert explained(GOSSIPS, LONG_AFTER).no_steps == TOO_COSTLY
 
 
 def test_turns_of_a_comprehension_cost_nothing(explained):
     methods = GOSSIPS.replace(
         "self.store[key] = value", "self.store[key] = [value for _ in range(99_999)][0]"
     )
-    assert "n1 sets store['k'] = 'milk' (line 7)." in texts(
-        explained(methods, "put k milk; check convergence")
-    )
+    assert 7 in lines_that_store(explained(methods, "put k milk; check convergence"), "n1")
 
 
 def test_diagram_has_routine_only_where_it_first_brings_a_value(design):

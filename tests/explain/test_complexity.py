@@ -4,9 +4,9 @@ import sys
 
 import pytest
 
+from kvlab.explain.analysis.classify import violation_of
 from kvlab.explain.analysis.failure_facts import Findings
-from kvlab.explain.pipeline import replay_of
-from kvlab.explain.text.fit_to_page import page_of
+from kvlab.explain.pipeline import explained, replay_of
 
 pytestmark = pytest.mark.long
 
@@ -71,7 +71,9 @@ def test_each_forty_more_keys_add_the_same_work(scenario_of, monkeypatch, shape)
         parts_copied.clear()
         replay = replay_of(scenario_of(FORGETS_SECOND_WRITES.replace("MORE", line), "; ".join(lines), ENTRY))
         recording = replay.record.work, len(parts_copied)
-        return *recording, lines_run_by(lambda: page_of(Findings(replay)))
+        return *recording, lines_run_by(
+            lambda: explained(violation_of(replay.report.failure), replay.record, Findings(replay)).steps[0]
+        )
 
     for of_40, of_80, of_120 in zip(work(40), work(80), work(120), strict=True):
         assert of_120 - of_80 < 1.1 * (of_80 - of_40)  # a square would add 1.67 times as much

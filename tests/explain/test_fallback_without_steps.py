@@ -12,14 +12,14 @@ from kvlab.course.runner.project_checker import Grading
 from kvlab.course.verdict import CheckOutcome
 from kvlab.course.verdict_text import verdict_lines
 from kvlab.explain import no_steps
-from kvlab.explain.explanation import Explanation
 from kvlab.explain.no_steps import ANOTHER_WAY, LOST_TRACK, SHARED, TOO_COSTLY, NoSteps
-from kvlab.explain.pipeline import explain
+from kvlab.explain.pipeline import counterexample_of
 from kvlab.explain.recording.replay import Reported
 from kvlab.grade.output.feedback import report
 from kvlab.lab.design.background_fuzz import searching
+from kvlab.script.run import config_of
 from kvlab.web.workbench import Workbench
-from tests.explain.small import COPIES, STALE, at_the_end, texts
+from tests.explain.small import COPIES, STALE, at_the_end, explain, story
 
 LINKED = """
 class Place:
@@ -48,7 +48,7 @@ ONLY_WHILE_RECORDED = "type(self.store).__name__ != 'Values'"
 )
 def test_odd_value_does_not_cost_the_steps(scenario_of, start):
     scenario = scenario_of(f"{COPIES}    def __init__(self):\n        {start}", STALE, LINKED)
-    assert texts(explain(scenario))[-1].startswith("n3 answers Ben: nothing.")
+    assert story(explain(scenario))[-1] == "Ben reads at n3, and gets nothing."
     assert len(at_the_end(scenario, "n1")["self.odd"]) < 300
 
 
@@ -62,20 +62,20 @@ def test_odd_value_does_not_cost_the_steps(scenario_of, start):
     ids=["crashes", "is later", "stores something else"],
 )
 def test_replay_that_goes_another_way_has_no_steps(explained, line):
-    assert explained(f"{COPIES}        {line}", STALE) == ANOTHER_WAY
+    assert explained(f"{COPIES}        {line}", STALE).no_steps == ANOTHER_WAY
 
 
 @pytest.mark.parametrize("reported", [Reported(crashed=True), Reported(history=()), Reported(reason="eggs")])
 def test_failure_that_is_not_the_reported_one_has_no_steps(explained, reported):
-    assert explained(COPIES, STALE, reported=reported) == ANOTHER_WAY
+    assert explained(COPIES, STALE, reported=reported).no_steps == ANOTHER_WAY
 
 
-def test_reported_failure_that_passes_or_crashes_this_time_has_no_steps(explained):
-    assert explained(COPIES, "put k milk", reported=Reported()) == ANOTHER_WAY
-    assert explained(f"{COPIES}        1 / 0", STALE, reported=Reported()) == ANOTHER_WAY
-    assert isinstance(
-        explained(f"{COPIES}        1 / 0", STALE, reported=Reported(crashed=True)), Explanation
-    )
+def test_reported_failure_that_passes_or_crashes_this_time_has_no_steps(explained, scenario_of):
+    violation, passes = explained(COPIES, STALE).violation, scenario_of(COPIES, "put k milk")
+    assert counterexample_of(violation, passes, config_of(passes)).no_steps == ANOTHER_WAY
+    crashes = scenario_of(f"{COPIES}        1 / 0", STALE)
+    assert counterexample_of(violation, crashes, config_of(crashes)).no_steps == ANOTHER_WAY
+    assert explained(f"{COPIES}        1 / 0", STALE, reported=Reported(crashed=True)).steps
 
 
 def test_long_int_in_a_message_does_not_crash_a_node_that_is_watched(explained):
@@ -86,7 +86,7 @@ def test_long_int_in_a_message_does_not_crash_a_node_that_is_watched(explained):
 
 
 def test_print_of_an_address_is_no_other_way(explained):
-    assert isinstance(explained(f"{COPIES}        print(object(), id(self))", STALE), Explanation)
+    assert explained(f"{COPIES}        print(object(), id(self))", STALE).steps
 
 
 def test_node_that_reaches_into_another_has_no_steps(explained, monkeypatch):
@@ -94,7 +94,7 @@ def test_node_that_reaches_into_another_has_no_steps(explained, monkeypatch):
     methods = (
         f"{COPIES}        kvlab.everyone[-1].me\n    def __init__(self):\n        kvlab.everyone.append(self)"
     )
-    assert explained(methods, STALE) == SHARED
+    assert explained(methods, STALE).no_steps == SHARED
 
 
 @pytest.mark.long
@@ -108,18 +108,18 @@ def test_change_that_escapes_us_costs_the_steps_and_not_the_truth(explained, the
         {then if then.startswith("self") else "pass"}
 """
     lines = f"wait 9ms; {then}; {STALE}" if then.startswith("kill") else STALE
-    assert explained(methods, lines) == LOST_TRACK
+    assert explained(methods, lines).no_steps == LOST_TRACK
 
 
-def test_row_of_a_large_disk_is_watched_again_once_it_is_read(explained):
+def test_row_of_a_large_disk_is_watched_again_once_it_is_read(scenario_of):
     methods = COPIES.replace("self.store[key] = value", "self.disk[0].append(value)")
     methods += "    def __init__(self):\n        self.disk.update({number: [] for number in range(99)})"
-    assert "n1 runs keep and sets disk[0] = ['milk'] (line 8)." in texts(explained(methods, STALE))
+    assert at_the_end(scenario_of(methods, STALE), "n1")["disk[0]"] == "['milk']"
 
 
 def test_error_while_we_look_at_a_node_never_reaches_the_node(explained, monkeypatch):
     monkeypatch.setattr("kvlab.explain.recording.change_detection.copy_of", lambda *_: 1 / 0)
-    assert "ZeroDivisionError" in explained(COPIES, STALE).reason
+    assert "ZeroDivisionError" in explained(COPIES, STALE).no_steps.reason
 
 
 def test_each_reason_is_one_line():
@@ -139,7 +139,7 @@ def trouble(request, monkeypatch, tmp_path):
     """Let each explanation fail. Return the line that says so."""
     monkeypatch.chdir(tmp_path)
     if request.param == "crashes":
-        monkeypatch.setattr("kvlab.explain.text.fit_to_page.headline_of", lambda _: 1 / 0)
+        monkeypatch.setattr("kvlab.explain.pipeline.refined", lambda *_: 1 / 0)
         return "No steps: kvlab's explanation has a bug (ZeroDivisionError: division by zero)."
     if request.param == "costs too much":
         monkeypatch.setattr("kvlab.explain.recording.record.WORK_MAX", 100)
@@ -177,7 +177,7 @@ def test_run_reports_the_failure_after_a_ctrl_c_in_the_explanation(scenario_of, 
         raise KeyboardInterrupt
 
     scenario_of(COPIES, STALE)
-    monkeypatch.setattr("kvlab.explain.text.fit_to_page.headline_of", interrupt)
+    monkeypatch.setattr("kvlab.explain.pipeline.story_of", interrupt)
     assert "line 5 fails" in kvlab("run", str(tmp_path / "a.scenario"), "--world", "sim")
 
 

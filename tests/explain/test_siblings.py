@@ -2,11 +2,9 @@
 
 import pytest
 
-from kvlab.design.examples import example
-from kvlab.explain.pipeline import explain
 from tests.dynamo.lesson_scenarios import scenario_of as day
 from tests.dynamo.planted_bugs import MISTAKES
-from tests.explain.small import texts
+from tests.explain.small import explain, story
 
 NEVER_REPLACES = """
     async def put(self, key, value, context):
@@ -24,27 +22,16 @@ def test_headline_names_all_siblings_and_what_a_write_has_replaced(explained):
         "After that, Ben read 'milk' and 'eggs'. That breaks all-siblings: a later write replaced milk, but "
         "the last read found it."
     )
-    assert texts(why)[-1].startswith("n1 answers Ben: 'milk' and 'eggs'.")
+    assert story(why)[-1] == "Ben reads at n1, and gets 'milk' and 'eggs'."
 
 
-def test_read_that_has_the_last_write_among_its_siblings_doesn_t_miss_it(explained):
+def test_headline_counts_the_siblings_that_have_no_room(explained):
     lines = "; ".join(f"put k {value} as ann" for value in "abcde")
     why = explained(NEVER_REPLACES, f"{lines}; expect get k = e")
-    assert why.headline.startswith("Ben read 'a', 'b', 'c' and 2 more from k. Expected get k = e")
+    assert why.headline.startswith("A customer read 'a', 'b', 'c' and 2 more from k")
 
 
 @pytest.mark.long
-def test_expected_sibling_is_followed_to_the_line_that_drops_it(tmp_path):
+def test_expected_sibling_is_followed_to_the_write_that_drops_it(tmp_path):
     why = explain(day(4, MISTAKES["clocks: a gap counts as seen"].planted(tmp_path)))
-    assert why.headline.startswith("Ann wrote 'milk, bread, butter' to cart:42 in place of 'milk, bread'")
-    assert any("from ('milk, bread, butter',) to ('milk, eggs',) (line " in text for text in texts(why))
-
-
-@pytest.mark.long
-def test_only_a_replica_is_said_to_get_no_message_and_places_have_names():
-    why = explain(day(7, example("dynamo_6")))
-    assert [text for text in texts(why) if "no message" in text] == [
-        "n2 gets no message with 'milk, bread' from n4 or n5 from here on."
-    ]
-    assert any(text.startswith("A partition cuts n2 off") for text in texts(why))
-    assert why.ending[2] == ("its replicas", "no", "yes", "no", "yes", "yes")
+    assert any("in place of 'milk, bread, butter'" in text for text in story(why))

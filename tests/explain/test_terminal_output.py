@@ -14,6 +14,7 @@ from click.testing import CliRunner
 
 from kvlab.cli import main
 from kvlab.cli.fuzz_workers import on_all_cores
+from kvlab.explain.text.report import report_rows
 from kvlab.fuzz.judge import Kind
 from kvlab.fuzz.report import CLIENT, drawn, narrowed
 from kvlab.text.cells import columns_of, filled
@@ -26,17 +27,9 @@ def width(text):
     return sum(2 if unicodedata.east_asian_width(character) in "WF" else 1 for character in text)
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "ascii"])
-def test_wide_characters_fit_and_the_table_is_straight(explained, encoding):
-    lines = explained(WIDE, STALE).lines(encoding=encoding)
-    assert max(map(width, lines)) <= 80
-    heading, _, labels = lines[-3:]
-    assert width(labels[: labels.rindex("-")]) == heading.index("n3")
-    assert "".join(lines).isascii() == (encoding == "ascii")
-
-
-def test_wide_cell_is_cut_at_its_column(explained):
-    assert max(map(width, explained(WIDE, STALE).lines(30, rows=99))) <= 30
+@pytest.mark.parametrize("columns", [40, 80])
+def test_wide_characters_fit(explained, columns):
+    assert max(width(row.text) for row in report_rows(explained(WIDE, STALE), columns, None)) <= columns
 
 
 def test_diagram_wraps_wide_characters():

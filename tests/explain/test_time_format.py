@@ -2,7 +2,7 @@
 
 import pytest
 
-from kvlab.explain.analysis.describe_faults import TIMES_MAX, FaultSpan, in_brief
+from kvlab.explain.events.link_faults import TIMES_MAX, FaultSpan, in_brief
 from kvlab.explain.text import times
 from kvlab.world.sim import START_MS
 

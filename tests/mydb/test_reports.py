@@ -198,10 +198,10 @@ def test_a_client_has_one_name_in_the_headline_the_lines_and_the_steps(tmp_path)
     found = checked(5, "reads_the_newest", edits, tmp_path).failure.counterexample
     assert found.headline.startswith("A customer read")
     assert (found.calls[-1].at_ms, found.calls[-1].text) == (
-        found.explanation.moments[-1].at_ms,
+        found.steps[-1].at_ms,
         "n2 goes on for a customer: get('cart:42')",
     )
-    assert "answers a customer" in found.explanation.moments[-1].text
+    assert "A customer gets" in found.steps[-1].text
 
 
 def test_the_text_of_an_error_is_cut(tmp_path):
@@ -333,17 +333,6 @@ def test_a_helper_object_shows_the_field_that_a_line_sets(tmp_path):
     edits = {"": RING, "self.walk(key)[:1]": "[Ring(self.peers, self.hash).first()]"}
     rows = report(checked(3, "names_an_owner", edits, tmp_path))
     assert any("-> self.nodes = ['n1', 'n3'" in row for row in rows), "\n".join(rows)
-
-
-def test_a_restart_doesnt_change_an_object_that_has_the_same_data_again(tmp_path):
-    edits = {
-        "": RING,
-        "def __init__(self):\n": "def __init__(self):\n        self.helper = Ring([self.me], self.hash)\n",
-        "self.now()": "self.helper.first() and self.uptime()",
-    }
-    steps = checked(5, "ignores_late_messages", edits, tmp_path).failure.counterexample.explanation.moments
-    (restart,) = (one.text for one in steps if "restarts" in one.text)
-    assert "self.helper" not in restart
 
 
 def test_chapter_2_neither_advises_replicas_nor_denies_a_lost_message(tmp_path):

@@ -6,6 +6,7 @@ import json
 from pathlib import Path
 from unittest.mock import Mock
 
+import msgspec
 import pytest
 
 from kvlab.course import verdict_json
@@ -49,23 +50,22 @@ def words(lines: list[str]) -> str:
 @pytest.mark.parametrize("check", [SCRIPTED, RANDOM])
 def test_explanation_stands_in_for_the_lines_of_the_scenario(tmp_path: Path, check: str) -> None:
     verdict = graded(tmp_path, ALONE, check)
-    found, why = first(verdict).counterexample, first(verdict).explanation
+    found = first(verdict).counterexample
     assert found is not None
-    assert why is not None
     for lines in (screen(verdict), list(report(verdict))):
         assert found.headline in words(lines)
         assert "self.store[key] = value" in words(lines)
         assert "cluster stage=" not in words(lines)
-    assert why.moments[-1].text not in words(screen(verdict))
-    assert why.moments[-1].text in words(screen(verdict, whole=True))
+    assert found.steps[-1].text not in words(screen(verdict))
+    assert found.steps[-1].text in words(screen(verdict, whole=True))
     fields = json.loads(verdict_json.as_json(verdict))["checks"][0]["failure"]
-    assert fields["steps"] == json.loads(json.dumps(why.steps()))
+    assert fields["steps"] == json.loads(msgspec.json.encode(found.steps))
     assert fields["trail"]
 
 
 def test_only_the_first_failure_is_explained(tmp_path: Path) -> None:
     checks = graded(tmp_path, ALONE, SCRIPTED, RANDOM).checks
-    assert [check.failure and bool(check.failure.explanation) for check in checks] == [True, False]
+    assert [check.failure and bool(check.failure.counterexample.steps) for check in checks] == [True, False]
 
 
 def test_slow_answer_is_explained_though_no_line_fails(tmp_path: Path) -> None:
@@ -73,7 +73,7 @@ def test_slow_answer_is_explained_though_no_line_fails(tmp_path: Path) -> None:
     slow += f"\n    wait_ms = {exercise('too-big').project.answer_ms + 5}\n"
     found = first(graded(tmp_path, slow, "answers"))
     assert_violation(found, like(TooSlow, request="put"))
-    assert found.explanation is not None
+    assert found.counterexample.events[-1].text.count(" after ") == 1
 
 
 @pytest.mark.parametrize("check", [SCRIPTED, RANDOM])
@@ -88,9 +88,10 @@ def test_bug_in_the_explanation_changes_no_outcome(
 
 
 @pytest.mark.parametrize("check", [SCRIPTED, RANDOM])
-def test_endless_loop_ends_with_its_line_and_without_steps(tmp_path: Path, check: str) -> None:
+def test_endless_loop_ends_with_its_line(tmp_path: Path, check: str) -> None:
     verdict = graded(tmp_path, ALONE.replace("self.store[key] = value", "while True: pass"), check)
-    assert (verdict.checks[0].outcome, first(verdict).explanation) == (CheckOutcome.ENDLESS, None)
+    assert verdict.checks[0].outcome is CheckOutcome.ENDLESS
+    assert first(verdict).counterexample.events[-1].text.endswith(" is stuck.")
     assert_violation(first(verdict), like(Crash, is_endless=True, line=6))
 
 

@@ -1,12 +1,9 @@
-import ast
-import re
 import sys
 from pathlib import Path
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from kvlab.explain.explanation import Explanation
 from kvlab.script.parse import Scenario, parse_line
 from kvlab.script.run import config_of, run_scenario
 from kvlab.usercode.settrace_cleanup import stop_tracing
@@ -72,38 +69,3 @@ def wrong_acts(wrong: Path, scenario: Scenario):
         return acts, world.run(main()).history
     finally:
         sys.settrace(tracer)
-
-
-def cites_the_bug(explanation: Explanation, wrong: Path, scenario: Scenario) -> bool:
-    """Return whether a sentence cites a line of the bug, for the node and the time at which it did harm."""
-    acts, history = wrong_acts(wrong, scenario)
-    return any(
-        act.line in moment.lines and _is_about(moment, act, history)
-        for moment in explanation.moments
-        for act in acts
-    )
-
-
-def cites_the_method(explanation: Explanation, wrong: Path) -> bool:
-    """Return whether a sentence cites any line of a method that has the bug. That may be luck."""
-    text = wrong.read_text(encoding="utf-8")
-    beginnings = tuple(WRONG_ACTS[wrong.stem])
-    faulty = {
-        number for number, line in enumerate(text.splitlines(), 1) if line.strip().startswith(beginnings)
-    }
-    cited = {line for moment in explanation.moments for line in moment.lines}
-    methods = [
-        node for node in ast.walk(ast.parse(text)) if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)
-    ]
-    spans = [set(range(method.lineno, method.end_lineno + 1)) for method in methods]
-    return any(span & faulty and span & cited for span in spans)
-
-
-def _is_about(moment, act, history):
-    if f"reads it at {act.ms:.0f} ms" in moment.text:
-        return moment.node == act.node
-    if re.match(r"n\d+ (answers|tells) [A-Z]", moment.text):  # it cites what happened during the operation
-        ops = [op for op in history if abs(op.end_ms - moment.at_ms) < 0.01]
-        during = any(op.start_ms - 0.01 < act.ms < op.end_ms + 0.01 for op in ops)
-        return during and bool(re.search(rf"^{act.node} |{act.node} (looked|got|has waited)", moment.text))
-    return moment.node == act.node and abs(moment.at_ms - act.ms) < 0.01

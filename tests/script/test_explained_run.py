@@ -5,14 +5,14 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
+import msgspec
 import pytest
 from click.testing import CliRunner
 
 from kvlab.cli import main
-from kvlab.explain.explanation import Explanation
-from kvlab.explain.pipeline import explain
 from kvlab.explain.text.report import PRINTS_SHOWN, ROWS
 from kvlab.script.validate import read_scenario
+from tests.explain.small import explain
 from tests.projects.alone import ALONE
 
 pytestmark = pytest.mark.long
@@ -36,7 +36,7 @@ def run(*options: str, code: int = 1) -> str:
     return done.output
 
 
-def why() -> Explanation:
+def why():
     found = explain(read_scenario(FILE, trusted=True))
     assert found is not None
     return found
@@ -52,7 +52,7 @@ def test_saved_failure_shows_its_report_on_one_screen_and_its_steps_with_all() -
     assert WRONG_LINE in said
     assert LOGGED not in said
     assert len(said.strip().splitlines()) <= ROWS
-    steps = "\n".join(why().lines()).partition("\n\n")[2]
+    steps = why().steps[-1].text
     assert (steps in said, steps in run("--all")) == (False, True)
 
 
@@ -87,7 +87,7 @@ def test_diagram_shows_each_line_the_proof_and_the_messages() -> None:
     said = run("--diagram")
     assert said.partition("the proof:")[0].count(LOGGED) == 50
     assert "|<---" in said.partition("the proof:")[2]
-    assert why().legend not in said
+    assert why().events[-1].text not in said
 
 
 def test_run_without_a_message_has_no_diagram() -> None:
@@ -97,4 +97,4 @@ def test_run_without_a_message_has_no_diagram() -> None:
 
 def test_json_has_the_steps_of_the_explanation() -> None:
     report = json.loads(run("--json").splitlines()[-1])
-    assert (report["why"], report["steps"]) == (json.loads(json.dumps(why().steps())), 52)
+    assert (report["why"], report["steps"]) == (json.loads(msgspec.json.encode(why().steps)), 52)

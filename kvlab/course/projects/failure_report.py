@@ -78,7 +78,7 @@ def retraced(visit: Visit, failure: Failure, piece: Path) -> Failure:
         events=new.events,
         calls=new.calls,
         notes=new.notes or warnings[:1],
-        explanation=new.explanation,
+        steps=new.steps,
         no_steps=visit.no_steps or new.no_steps,
     )
     return replace(failure, counterexample=found, likely=warnings[0].text if warnings else "")

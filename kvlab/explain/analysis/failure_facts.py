@@ -6,7 +6,7 @@ We walk back from the wrong answer through all that it has read and heard: its *
 
 from __future__ import annotations
 
-from collections import Counter, defaultdict, deque
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any, NamedTuple, TypeVar
@@ -21,7 +21,6 @@ from kvlab.explain.analysis.contradiction import (
     node_of,
     value_of,
 )
-from kvlab.explain.analysis.describe_faults import fault_spans, lines_run
 from kvlab.explain.analysis.static_analysis import Additions, additions, has_data_elsewhere
 from kvlab.explain.analysis.value_search import Presence, ValueSearch
 from kvlab.explain.recording.replay import MARGIN_MS, Replay
@@ -134,10 +133,6 @@ class Findings:
                 self._distance_of_change.setdefault((cause.step, cause.variable), distance)
         self.kept = self._kept()
         """The change that has put the wrong answer into an attribute, before the read began."""
-        end_ms = self.wrong.end_ms if self.wrong else self.record.until_ms
-        self.faults = [*fault_spans(self.report.steps, [*self.record.transits.values()], end_ms, self.value)]
-        self.event_of_line = self._event_of_line()
-        """For each index in `lines_run`: the index of the record's event with which that line begins."""
 
     # -- what the rules ask ------------------------------------------------------------------------
 
@@ -281,18 +276,6 @@ class Findings:
         )
         rare = (name for name in added.attributes if counts[Variable("self", name)] < ROUTINE_FROM)
         return added._replace(attributes=tuple(rare))
-
-    def _event_of_line(self) -> dict[int, int]:
-        """The same line may run twice in a millisecond."""
-        begun: dict[tuple[float, str], deque[int]] = defaultdict(deque)
-        for index, (_, event) in enumerate(self.record.events):
-            if isinstance(event, events.ScriptLine):
-                begun[event.at_ms, event.line].append(index)
-        return {
-            index: found.popleft()
-            for index, line in enumerate(lines_run(self.report.steps))
-            if (found := begun[line.at_ms, str(line.command)])
-        }
 
     def _replicas(self) -> Sequence[str]:
         for _, started in self.events(events.OpStarted):

@@ -3,7 +3,8 @@
 event_list.py    builds the list from the next four files
 selection.py     chooses the requests, messages and changes
 node_events.py   turns those into events
-fault_events.py  adds the faults
+fault_events.py  adds the faults, with link_faults.py
 last_event.py    adds the crash, or the check's look at the servers
+story.py         puts the list into sentences, short or step by step
 run_index.py     gives each event its place among the lines, and node_state.py the variables there
 """

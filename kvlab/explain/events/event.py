@@ -11,6 +11,8 @@ import msgspec
 
 from kvlab.errors import listed
 from kvlab.explain.events.run_index import Stop
+from kvlab.explain.events.selection import Request
+from kvlab.explain.recording.steps import Assignment
 from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN
 from kvlab.explain.text.words import short
 from kvlab.facts.message_labels import shown
@@ -25,7 +27,7 @@ class EventKind(StrEnum):
     ANSWER = "answer"  # the same, for an answer that is lost, late or an error
     WORK = "work"  # of `node`, without a message
     FAULT = "fault"
-    GAP = "gap"  # what the diagram leaves out
+    GAP = "gap"  # only words: what the list leaves out, time that passes, or a remark
     VERDICT = "verdict"  # a crash, or the check's look at the servers
 
 
@@ -47,8 +49,13 @@ class Copy(NamedTuple):
     node: str
     key: str
     text: str
-    is_change: bool
     stop: Stop
+    change: Assignment | None = None
+    """None if the node only looks at it."""
+
+    @property
+    def is_change(self) -> bool:
+        return self.change is not None
 
 
 @dataclass(eq=False)
@@ -65,6 +72,20 @@ class Event:
     is_a_start: bool = False
     is_optional: bool = False
     """It gets no row of its own."""
+    request: Request | None = None
+    """The one that it begins, answers or works for."""
+    is_a_loss: bool = False
+    """This fault only says what becomes of a message that has just been sent."""
+    is_in_the_story: bool = False
+    """A report tells this gap, answer or verdict."""
+
+    @property
+    def ms(self) -> float:
+        return self.stop.place.moment.position.ms
+
+    @property
+    def changes(self) -> list[Assignment]:
+        return [copy.change for copy in self.copies if copy.change]
 
 
 def sentence_of(event: Event) -> str:
@@ -81,7 +102,7 @@ def sentence_of(event: Event) -> str:
         EventKind.MESSAGE: f"{event.node} to {receivers or 'no server'}: {event.label}",
         EventKind.ANSWER: f"{event.node} to {receivers}: {event.label}",
     }.get(event.kind, event.label)
-    return sentence.removesuffix(".") + "."
+    return sentence if sentence.endswith((".", "?", "!")) else f"{sentence}."
 
 
 def copy_text(row: object) -> str:

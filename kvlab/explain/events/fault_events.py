@@ -1,26 +1,31 @@
-"""List the faults of a run as events of its diagram."""
+"""List what the scenario does to the servers and the network, and what it says."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from bisect import bisect
+from collections import defaultdict, deque
+from collections.abc import Iterator, Sequence
 from functools import partial
-from itertools import groupby, islice
-from typing import NamedTuple
+from itertools import groupby
+from typing import Any, NamedTuple
+
+from msgspec.structs import asdict, replace
 
 from kvlab.errors import listed
-from kvlab.explain.analysis.describe_faults import OF_A_NODE, Harm, fault_spans
 from kvlab.explain.events.event import Event, EventKind
+from kvlab.explain.events.link_faults import link_faults
 from kvlab.explain.events.node_state import NodeState, Position
 from kvlab.explain.events.run_index import RunIndex, Stop
-from kvlab.explain.events.selection import Selection, positions_in
-from kvlab.explain.recording.steps import CLOCK, StepKind
-from kvlab.explain.rules.faults import with_which_disk
+from kvlab.explain.events.selection import Selection
+from kvlab.explain.recording.steps import CLOCK, StepOrder
 from kvlab.explain.text import times
+from kvlab.script import commands as c
+from kvlab.script.noderef import NodeName, Outside, ReplicaOf
+from kvlab.script.step_result import Step
 from kvlab.trace import events
 
-FAULTS_MAX, LINK_FAULTS_MAX = 24, 2
-"""The last ones of each kind."""
-_HAVE_AN_EVENT = {harm.plural for harm in (*OF_A_NODE, Harm.PARTITION)}
+FAULTS_MAX = 40
+"""How many of the last faults get an event. The earlier ones are only counted."""
 
 
 class _Fault(NamedTuple):
@@ -29,66 +34,115 @@ class _Fault(NamedTuple):
     words: str
     of_several: str = ""
     """The words after the names of several nodes."""
+    is_a_kill: bool = False
+    is_a_restart: bool = False
 
 
 def fault_events(selection: Selection, index: RunIndex, state: NodeState) -> Iterator[Event]:
-    faults = [*_of_servers(selection, index), *_wrong_clocks(selection, index, state)]
+    lines = _lines_run(selection)
+    faults = [*_of_servers(selection, lines, index), *_wrong_clocks(selection, index, state)]
+    faults += _of_links(selection, lines, index, state)
     faults.sort(key=lambda event: event.stop.order)
-    if not selection.shows_all and (older := faults[:-FAULTS_MAX]):
-        yield Event(EventKind.GAP, older[-1].stop, f"{len(older)} earlier faults")
+    if not selection.shows_all and len(older := faults[:-FAULTS_MAX]) > 1:
+        yield Event(EventKind.GAP, older[-1].stop, f"{len(older)} earlier faults", is_in_the_story=True)
         faults = faults[-FAULTS_MAX:]
     yield from faults
-    yield from [*_of_links(selection, index, state)][-LINK_FAULTS_MAX:]
+    for position, line in lines.items():
+        if isinstance(line.command, c.Say):
+            yield Event(EventKind.GAP, Stop(index.at(position)), line.command.text)
 
 
-def _of_servers(selection: Selection, index: RunIndex) -> Iterator[Event]:
-    """Servers that die together share a sentence."""
-    for _, group in groupby(_faults(selection), lambda fault: (fault.position.ms, fault.of_several or fault)):
-        *others, last = together = [*group]
-        nodes = listed(sorted(fault.node for fault in together))
+def _lines_run(selection: Selection) -> dict[Position, Step]:
+    """Return the scenario's lines by where they begin. The same line may run twice in a millisecond."""
+    lines: dict[tuple[float, str], deque[Step]] = defaultdict(deque)
+    for line in selection.record.report.steps:
+        if not line.skipped and not isinstance(line.command, c.Put | c.Get):
+            lines[line.at_ms, str(line.command)].append(line)
+    return {
+        position: _with_names(same.popleft())
+        for position, event in selection.up_to_the_end()
+        if isinstance(event, events.ScriptLine) and (same := lines[event.at_ms, event.line])
+    }
+
+
+def _with_names(line: Step) -> Step:
+    """Put the name of a node wherever the line has its place, such as cart:42#1."""
+    names = dict(line.nodes)
+
+    def named(part: Any) -> Any:
+        is_a_place = isinstance(part, ReplicaOf | Outside) and str(part) in names
+        return NodeName(names[str(part)]) if is_a_place else part
+
+    fields = {name: named(part) for name, part in asdict(line.command).items()}
+    return replace(line, command=replace(line.command, **fields)) if names else line
+
+
+def _of_servers(selection: Selection, lines: dict[Position, Step], index: RunIndex) -> Iterator[Event]:
+    """Servers that die together share a sentence, unless a request lies between them."""
+    starts = [request.start.events for request in selection.all_requests]
+
+    def moment(fault: _Fault) -> tuple[float, int]:
+        return fault.position.ms, bisect(starts, fault.position.events)
+
+    faults = [*_faults(selection, lines)]
+    restarts = {(one.node, moment(one)): at for at, one in enumerate(faults) if one.is_a_restart}
+    # A restart at once says enough about its kill.
+    told = (
+        one
+        for at, one in enumerate(faults)
+        if not one.is_a_kill or restarts.get((one.node, moment(one)), 0) <= at
+    )
+    for _, group in groupby(told, lambda fault: (moment(fault), fault.of_several or fault)):
+        *_, last = together = [*group]
+        others = {fault.node for fault in together} - {last.node}
+        nodes = listed(sorted([*others, last.node]))
         label = f"{nodes} {last.of_several if others else last.words}" if last.node else last.words
-        node = "" if others else last.node
-        yield Event(
-            EventKind.FAULT,
-            Stop(index.at(last.position)),
-            label,
-            node,
-            group=last.position.ms,
-        )
+        stop = Stop(index.at(last.position))
+        yield Event(EventKind.FAULT, stop, label, "" if others else last.node, group=last.position.ms)
 
 
-def _faults(selection: Selection) -> Iterator[_Fault]:
-    record, has_stopped, is_split = selection.record, set[str](), False
-    restarts = {(step.node, step.ms): step for step in record.steps if step.kind is StepKind.RESTART}
-    end = selection.wrong and selection.wrong.end  # a fault may follow the wrong answer in the same step
-    for position, event in islice(positions_in(record), end.events if end else None):
-        if position.order.step > selection.last_step or position.ms > record.until_ms:
-            return
+def _faults(selection: Selection, lines: dict[Position, Step]) -> Iterator[_Fault]:
+    members, has_begun, is_split = set[str](), False, False
+    disks: dict[str, str] = {}  # for the next start of each node
+    for position, event in selection.up_to_the_end():
         fault = partial(_Fault, position, event.node)
-        match event:
-            case events.NodeKilled(power=power):
-                has_stopped.add(event.node)
-                yield fault("loses power", "lose power") if power else fault("is killed", "are killed")
+        has_begun |= isinstance(event, events.ScriptLine)
+        match lines[position].command if position in lines else event:
+            case c.Backup(node):
+                yield _Fault(position, str(node), "gets a backup of its disk")
+            case c.Restart(node, empty, backup) if (empty or backup) and not lines[position].trouble:
+                disks[str(node)] = " from its backup" if backup else " with an empty disk"
+            case events.NodeKilled(power=True):
+                yield fault("loses power", "lose power")
+            case events.NodeKilled():
+                yield fault("is killed", "are killed", is_a_kill=True)
             case events.NodeDied():
-                has_stopped.add(event.node)
                 yield fault("stops", "stop")
-            case events.NodeStarting() if event.node in has_stopped:
-                step = restarts.get((event.node, event.at_ms))
-                disk = with_which_disk(record.report, step) if step else ""
-                yield fault(f"restarts{disk}", "" if disk else "restart")
+            case events.NodeStarting() if event.node in members:
+                disk = disks.pop(event.node, "")
+                yield fault(f"restarts{disk}", "" if disk else "restart", is_a_restart=True)
+            case events.NodeStarting():
+                members.add(event.node)
+                yield from [fault("joins")] if has_begun else ()
             case events.NodeLeft():
-                has_stopped.discard(event.node)
+                members.discard(event.node)
                 yield fault("is removed", "are removed")
             case events.NodePaused():
                 yield fault("is paused", "are paused")
             case events.NodeResumed():
                 yield fault("goes on", "go on")
             case events.Partitioned(groups=groups) if len(groups) > 1:
+                yield fault(_cut(sorted(groups, key=len), is_split))
                 is_split = True
-                yield fault(f"A cut separates {' from '.join(map(listed, sorted(groups, key=len)))}")
             case events.Partitioned() if is_split:
                 is_split = False
-                yield fault("The network heals")
+                yield fault("The cut heals")
+
+
+def _cut(groups: Sequence[Sequence[str]], replaces_one: bool) -> str:
+    if len(groups) == 2 and len(groups[0]) == 1:
+        return f"{'Now only ' if replaces_one else ''}{groups[0][0]} is cut off"
+    return f"{'Now the' if replaces_one else 'A'} cut separates {' from '.join(map(listed, groups))}"
 
 
 def _wrong_clocks(selection: Selection, index: RunIndex, state: NodeState) -> Iterator[Event]:
@@ -100,12 +154,15 @@ def _wrong_clocks(selection: Selection, index: RunIndex, state: NodeState) -> It
             yield Event(EventKind.FAULT, stop, f"{step.node}'s clock is {wrong_by}", step.node, group=step.ms)
 
 
-def _of_links(selection: Selection, index: RunIndex, state: NodeState) -> Iterator[Event]:
-    """Tell a bad link in words only if none of the diagram's messages shows it."""
-    record, shown = selection.record, {*selection.messages}
-    for fault in fault_spans(record.report.steps, [*record.transits.values()], record.until_ms, None):
-        hit = [transit.message for transit in fault.hit]
-        is_drawn = any((message.question or message) in shown for message in hit)
-        if fault.plural not in _HAVE_AN_EVENT and len(hit) > 1 and not is_drawn:
-            place = index.before_step(min((message.step for message in hit), key=lambda step: step.index))
-            yield Event(EventKind.FAULT, Stop(place), fault.text.removesuffix("."))
+def _of_links(
+    selection: Selection, lines: dict[Position, Step], index: RunIndex, state: NodeState
+) -> Iterator[Event]:
+    record, positions = selection.record, [*lines]
+    for fault in link_faults([*lines.values()], [*record.transits.values()], record.until_ms):
+        sender = fault.first_hit.message.step
+        if fault.line is not None:
+            position = positions[fault.line]
+            yield Event(EventKind.FAULT, Stop(index.at(position)), fault.text, group=position.ms)
+        elif sender.index <= selection.last_step:
+            position = state.position_of(sender)._replace(order=StepOrder(sender.last_index))
+            yield Event(EventKind.FAULT, Stop(index.at(position)), fault.text, is_a_loss=True)

@@ -1,10 +1,10 @@
-"""Turn a selection into the events of a diagram, each with its words and its stop of the slider."""
+"""Turn a selection into events, each with its words and its place in the run."""
 
 from __future__ import annotations
 
 from bisect import bisect_left
 from collections import defaultdict
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Sequence
 from itertools import groupby
 
 from kvlab.errors import ValueDiffers, listed
@@ -25,6 +25,7 @@ from kvlab.explain.recording.value_snapshots import MISSING
 from kvlab.explain.text import times
 from kvlab.explain.text.client_names import CUSTOMER
 from kvlab.explain.text.executions import AGE_SHOWN_FROM_MS
+from kvlab.explain.text.violations import key_text
 from kvlab.explain.text.words import ROOM, arguments, short, spelled
 from kvlab.text.cells import without_controls
 from kvlab.trace.events import OpEnded
@@ -37,12 +38,8 @@ VERBS = {"get": "reads", "put": "writes", "delete": "deletes"}
 
 
 class NodeEvents:
-    """`clients` are by operation."""
-
-    def __init__(
-        self, selection: Selection, index: RunIndex, state: NodeState, clients: Mapping[str, str]
-    ) -> None:
-        self._shown, self._index, self._state, self._clients = selection, index, state, clients
+    def __init__(self, selection: Selection, index: RunIndex, state: NodeState) -> None:
+        self._shown, self._index, self._state, self._clients = selection, index, state, selection.clients
         self._names_keys = len({selection.key, *(request.key for request in selection.requests)}) > 1
         self._history: dict[tuple[str, str], list[Assignment]] = defaultdict(list)
         for change in selection.record.changes:
@@ -55,6 +52,7 @@ class NodeEvents:
         for request in self._shown.requests:
             yield from self._of_a_request(request)
         yield from self._other_requests()
+        yield from self._replicas()
         for message in self._shown.messages:
             yield self._sending(message)
             yield from self._arrivals(message)
@@ -79,28 +77,48 @@ class NodeEvents:
         words = [self._clients.get(started.op) or CUSTOMER, VERBS.get(started.kind, "writes")]
         if started.value is not None:
             words += [spelled([started.value]), "to" if with_key else ""]
-        words.append(request.key if with_key else "")
+        words.append(key_text(request.key) if with_key else "")
         if started.write is not None and (old := started.write.only_if) is not None:
             words.append(f"if it's {spelled(old) if old else 'missing'}")
         return " ".join(filter(None, words))
 
     def _other_requests(self) -> Iterator[Event]:
-        """Say in words what the diagram leaves out."""
-        shown = {*self._shown.requests}
+        """Say in words what the list leaves out. Only on a single node does a read change much."""
+        shown, is_alone = {*self._shown.requests}, len(self._shown.record.watches) == 1
         for is_shown, group in groupby(self._shown.all_requests, lambda request: request in shown):
-            requests = [] if is_shown else [*group]
-            if len(requests) > TOLD_MAX:
+            others = [] if is_shown else [*group]
+            for requests in [others] if len(others) > TOLD_MAX else [[one] for one in others]:
+                stop = Stop(self._index.at(requests[0].start))
+                matters = is_alone or not all(one.is_a_read for one in requests)
+                yield Event(EventKind.GAP, stop, self._in_brief(requests), is_in_the_story=matters)
+
+    def _in_brief(self, requests: Sequence[Request]) -> str:
+        if len(requests) > 1:
+            has_the_key = not self._shown.key or any(one.key == self._shown.key for one in requests)
+            return f"{len(requests):,} {'other requests' if has_the_key else 'requests for other keys'}"
+        (request,) = requests
+        asking = self._asking(request, with_key=self._names_keys or request.key != self._shown.key)
+        outcome = f", and {result_of(request.ended)}" if request.ended else ""
+        return f"{asking} at {request.started.node}{outcome}"
+
+    def _replicas(self) -> Iterator[Event]:
+        """Name the key's replicas whenever they change, unless a write shows them by its copies."""
+        known = {*self._shown.record.watches}
+        for request in self._shown.requests:
+            node, replicas = request.started.node, request.started.replicas
+            if request.key != self._shown.key or not replicas or {*replicas} == known:
+                continue
+            known = {*replicas}
+            if known != {
+                one.step.node for one in self._shown.changes if self._shown.request_of(one.step) is request
+            }:
+                label = f"For {node}, {key_text(request.key)} belongs on {listed(replicas)}"
                 yield Event(
                     EventKind.GAP,
-                    Stop(self._index.at(requests[0].start)),
-                    f"{len(requests):,} other requests",
+                    Stop(self._index.at(request.start).shifted(-1)),
+                    label,
+                    is_in_the_story=True,
                 )
-                continue
-            for request in requests:
-                asking = self._asking(request, with_key=self._names_keys or request.key != self._shown.key)
-                outcome = f", and {_result(request.ended)}" if request.ended else ""
-                label = f"{asking} at {request.started.node}{outcome}"
-                yield Event(EventKind.GAP, Stop(self._index.at(request.start)), label)
 
     def _of_a_request(self, request: Request) -> Iterator[Event]:
         started, ended, steps = request.started, request.ended, request.steps
@@ -110,14 +128,18 @@ class NodeEvents:
         stop = Stop(self._index.at(request.start)._replace(execution=first), Phase.ENTRY)
         found = self._looked_at(steps[0], request.key, stop) if steps and request.is_a_read else []
         self.steps.update(step for step in steps if step.index <= self._shown.last_step)
-        yield Event(EventKind.REQUEST, stop, label, started.node, copies=found, group=request)
+        yield Event(
+            EventKind.REQUEST, stop, label, started.node, copies=found, group=request, request=request
+        )
         if ended is None or request.end is None or request.end.order.step > self._shown.last_step:
             return
-        label = f"{client} {_result(ended)}"
+        label = f"{client} {result_of(ended)}"
         last = first.call.executions[-1] if first else None
         last = last if last and last.end_step is steps[-1] and last.raised is MISSING else None
         stop = Stop(self._index.at(request.end)._replace(execution=last))
-        yield Event(EventKind.REPLY, stop, label, ended.node, is_wrong=request is self._shown.wrong)
+        yield Event(
+            EventKind.REPLY, stop, label, ended.node, is_wrong=request is self._shown.wrong, request=request
+        )
 
     # -- messages ----------------------------------------------------------------------------------
 
@@ -138,6 +160,7 @@ class NodeEvents:
             step.node,
             receivers,
             group=self._shown.broadcasts.get(message, message),
+            request=self._shown.request_of(step),
         )
 
     def _other_messages(self) -> Iterator[Event]:
@@ -147,7 +170,8 @@ class NodeEvents:
             yield Event(EventKind.GAP, stop, f"More messages of this request: {methods}")
 
     def _fate(self, transit: Transit) -> Fate:
-        end_ms = self._shown.record.until_ms
+        wrong = self._shown.wrong
+        end_ms = wrong.end.ms if wrong and wrong.end else self._shown.record.until_ms
         if transit.arrivals_ms and transit.arrivals_ms[0] <= end_ms:
             is_late = transit.arrivals_ms[0] - transit.sent.at_ms >= AGE_SHOWN_FROM_MS
             return Fate.LATE if is_late else Fate.ARRIVES
@@ -191,8 +215,20 @@ class NodeEvents:
                     [Receiver(question.step.node, fate)],
                 )
                 label = f"{answer.method} {verb} {short(answer.data)}"
-                yield Event(EventKind.ANSWER, stop, label, answer.step.node, receivers)
+                yield Event(
+                    EventKind.ANSWER,
+                    stop,
+                    label,
+                    answer.step.node,
+                    receivers,
+                    is_in_the_story=self._is_a_hidden_error(answer),
+                )
                 yield from self._late_arrival(answer, question) if fate is Fate.LATE else ()
+
+    def _is_a_hidden_error(self, answer: CallMessage) -> bool:
+        """Return whether a request of the headline gets its ok in spite of this error."""
+        request = self._shown.request_of(answer.step)
+        return answer.is_error and request in self._shown.in_the_headline and request.is_ok
 
     def _late_arrival(self, answer: CallMessage, question: CallMessage) -> Iterator[Event]:
         """Only the answer that ends a wait has a step at which it arrives. An earlier one gets no row."""
@@ -243,7 +279,7 @@ class NodeEvents:
             name, text = change.variable.key, copy_text(change.new)
         else:
             name, text = change.variable.key, self._shown.entry_text(change.new) or NO_COPY
-        event.copies = [Copy(step.node, name, text, True, stop)]
+        event.copies = [Copy(step.node, name, text, stop, change)]
         return event
 
     def _work(self, step: NodeStep, stop: Stop) -> Event:
@@ -272,7 +308,7 @@ class NodeEvents:
         count = bisect_left(history, step.index, key=lambda change: change.step.index)
         while count < len(history) and history[count].step is step and history[count].by is None:
             count += 1  # a partial record has noticed these only now
-        return [Copy(step.node, key, copy_text(history[count - 1].new if count else MISSING), False, stop)]
+        return [Copy(step.node, key, copy_text(history[count - 1].new if count else MISSING), stop)]
 
     def _key_of(self, step: NodeStep) -> str:
         request = self._shown.request_of(step)
@@ -283,7 +319,7 @@ class NodeEvents:
         return next((one for one in executions if one.call.step is step and one.call.has_its_start), None)
 
 
-def _result(ended: OpEnded) -> str:
+def result_of(ended: OpEnded) -> str:
     if ended.error == ValueDiffers.__name__:
         return "hears no"
     has_read = ended.kind == "get" and ended.outcome == "ok"

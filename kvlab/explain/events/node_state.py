@@ -61,6 +61,12 @@ class NodeState:
         past = bisect_left(self._record.events, step.index, key=lambda event: event[0].step)
         return Position(step.ms, StepOrder(step.index), past)
 
+    def position_after(self, ms: float, last_step: int) -> Position:
+        """Return the position after all that happens up to this time and this step."""
+        step = min(last_step, bisect_right(self._record.steps, ms, key=lambda step: step.ms) - 1)
+        past = sum(order.step <= step and event.at_ms <= ms for order, event in self._record.events)
+        return Position(ms, StepOrder(step), past)
+
     def changes_before(self, execution: Execution) -> int:
         """Return how many changes had happened when a statement began."""
         return bisect_right(self._record.changes, execution.index, key=lambda change: change.index)

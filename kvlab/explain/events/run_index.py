@@ -36,6 +36,10 @@ class Place(NamedTuple):
     text: str = ""
     """The sentence of an event."""
 
+    def shifted(self, by: int) -> Place:
+        """Return a place right before or after this one between two steps."""
+        return self._replace(order=self.order._replace(outwardness=by))
+
 
 class Phase(Enum):
     ENTRY = auto()  # the call of the place's execution begins

@@ -1,15 +1,18 @@
-"""Choose the requests, messages and changes that a diagram shows. A run can have thousands of each."""
+"""Choose the requests, messages and changes that get an event. A run can have thousands of each."""
 
 from __future__ import annotations
 
+import math
 from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, field
+from itertools import groupby, islice
 from typing import NamedTuple
 
 from kvlab.design.disk.serialize import text_of
 from kvlab.explain import violation as v
+from kvlab.explain.analysis.contradiction import value_of
 from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.counterexample import Counterexample
 from kvlab.explain.events.node_state import Position
@@ -22,18 +25,24 @@ from kvlab.explain.recording.steps import (
     NodeStep,
     StepKind,
     Transit,
+    Variable,
 )
 from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, contains
+from kvlab.explain.text.client_names import OF_AN_OPERATION
 from kvlab.explain.text.words import short
 from kvlab.facts import message_labels
 from kvlab.trace import events
 
-REQUESTS_MAX = 6
-"""Of a failure: among how many of the last ones we show the writes, besides those that it needs."""
+REQUESTS_MAX = 8
+"""Of a failure: how many of the key's last ones we show, besides those that it needs."""
+CLIENTS_NAMED = 20
+"""For how many of the key's last requests we look up the client in the scenario."""
 MESSAGES_MAX = 5
 """For each request: the first broadcasts, besides those that change a copy or run a marked line."""
 BACKGROUND_CHANGES_MAX, BACKGROUND_LOSSES_MAX = 12, 2
 """The last changes of a copy, and the last lost messages with the key, that belong to no shown request."""
+_ABOUT_COPIES = (v.WrongCopy, v.WrongRead, v.DivergentReads, v.BrokenPromise)
+"""For these, even a partial record follows each step that saves the key."""
 
 
 class Recording(NamedTuple):
@@ -63,6 +72,10 @@ class Request:
     def is_a_read(self) -> bool:
         return self.started.kind == "get"
 
+    @property
+    def is_ok(self) -> bool:
+        return self.ended is not None and self.ended.outcome == "ok"
+
 
 class Selection:
     """`key` is the one in question. With `shows_all`, each request is shown, whatever its key."""
@@ -72,6 +85,7 @@ class Selection:
     ) -> None:
         self.record, findings, found = recording
         self.key, self.marked, self.shows_all = key, marked, shows_all
+        self.clients = client_names(self.record, findings)
         self.last_step = findings.end.step if findings else len(self.record.steps) - 1
         self.transits: dict[CallMessage, list[Transit]] = defaultdict(list)
         for transit in self.record.transits.values():
@@ -87,12 +101,16 @@ class Selection:
         self._written = [*dict.fromkeys(filter(None, writes))]
 
         violation = found.violation if found else None
+        self._blamed = violation.node if violation else ""
         self.keys = {key, *(violation.evicted if isinstance(violation, v.WrongEviction) else ())}
-        served = [findings.served(op) for op in (findings.wrong, *findings.ops) if op] if findings else []
-        in_the_proof = [one for one in self.all_requests if any(s and s.ended is one.ended for s in served)]
         wrong = findings.served(findings.wrong) if findings and findings.wrong else None
-        self.wrong = next((one for one in in_the_proof if wrong and one.ended is wrong.ended), None)
-        self.requests = self.all_requests if shows_all else self._requests(in_the_proof)
+        self.wrong = next((one for one in self.all_requests if wrong and one.ended is wrong.ended), None)
+        present, self.lacking = _values_in_question(violation, findings)
+        self.in_the_headline = self._in_the_headline(findings, present | self.lacking)
+        self.knows_the_copies = not self.record.is_partial or (
+            findings is not None and isinstance(violation, _ABOUT_COPIES)
+        )
+        self.requests = self.all_requests if shows_all else self._requests()
         self.keys |= {request.key for request in self.requests}
         if len(self.record.watches) == 1 and not key:  # then the failure is about which keys it has
             stored = [change for change in self.record.changes if change.variable.place == "store"]
@@ -108,15 +126,36 @@ class Selection:
         at = bisect_right(named, step.index, key=lambda request: request.start.order.step)
         return named[at - 1] if at else None
 
-    def _requests(self, in_the_proof: Collection[Request]) -> list[Request]:
+    def keeps_its_copies(self, after_ms: float, before_ms: float) -> bool:
+        """Return whether the key has been in a `store`, and certainly changes in none between these times."""
+        row = Variable("store", self.key)
+        changes_ms = [change.step.ms for change in self.record.changes if change.variable == row]
+        return (
+            self.knows_the_copies
+            and max((ms for ms in changes_ms if ms < before_ms), default=math.inf) <= after_ms
+        )
+
+    def up_to_the_end(self) -> Iterator[tuple[Position, events.AnyEvent]]:
+        end = self.wrong and self.wrong.end  # a fault may follow the wrong answer in the same step
+        for position, event in islice(positions_in(self.record), end.events if end else None):
+            if position.order.step <= self.last_step and position.ms <= self.record.until_ms:
+                yield position, event
+
+    def _in_the_headline(self, findings: Findings | None, values: set[str]) -> set[Request]:
+        """Return the requests that contradict each other, and the last write of each value in question."""
+        firsts = [step for op in findings.ops for step in findings.begun_for(op)[:1]] if findings else []
+        requests = {self.wrong, *map(self.request_of, firsts)}
+        writes = {one.started.value: one for one in self.all_requests if one.key == self.key}
+        requests.update(writes.get(value.encode()[: events.PREVIEW]) for value in values)
+        return {*filter(None, requests)}
+
+    def _requests(self) -> list[Request]:
         of_the_keys = [one for one in self.all_requests if one.key in self.keys]
-        needed = {*in_the_proof, *(self.request_of(execution.step) for execution in self.marked)}
-        last_by_key = {one.key: one for one in of_the_keys}
-        needed.update(last_by_key.values())
-        if len(self.record.watches) == 1:  # there, a request for another key may push this one out
-            needed |= {self.request_of(change.step) for change in self._changes_of(self.keys)[-REQUESTS_MAX:]}
-        changing = {self.request_of(change.step) for change in self._changes_of(self.keys)}
-        shown = needed | {one for one in of_the_keys[-REQUESTS_MAX:] if one in changing or not one.is_a_read}
+        shown = {*self.in_the_headline, *(self.request_of(execution.step) for execution in self.marked)}
+        shown.update({one.key: one for one in of_the_keys}.values())
+        changing = [self.request_of(change.step) for change in self._changes_of(self.keys)]
+        shown.update(changing[-REQUESTS_MAX:])  # a request for another key may push this one out
+        shown.update([*_without_repeated_reads(of_the_keys)][-REQUESTS_MAX:])
         return [request for request in self.all_requests if request in shown]
 
     def _changes_of(self, keys: Collection[str]) -> list[Assignment]:
@@ -167,7 +206,7 @@ class Selection:
 
     def _entry_of(self, attribute: object) -> object:
         """Of a dict that is too large to copy, or of another kind of value, we may not know it."""
-        if type(attribute) is not dict:
+        if not isinstance(attribute, dict):
             return MISSING if attribute is MISSING or attribute is None else UNSEEN
         return attribute.get(self.key, UNSEEN if UNSEEN in attribute else MISSING)
 
@@ -201,7 +240,8 @@ class Selection:
         needed = [change.step.trigger for change in self.changes]
         needed += [execution.step.trigger for execution in self.marked]
         needed += [call for execution in self.marked for call in execution.sent]
-        needed += [*filter(self._is_a_lost_repair, self.broadcasts)][-BACKGROUND_LOSSES_MAX:]
+        lost = sorted(filter(self._is_a_lost_repair, self.broadcasts), key=self._is_for_the_blamed_node)
+        needed += lost[-BACKGROUND_LOSSES_MAX:]
         shown = {self.broadcasts[call] for call in needed if call in self.broadcasts}
         of_request: dict[Request | None, list[CallMessage]] = defaultdict(list)
         for first in dict.fromkeys(self.broadcasts.values()):
@@ -211,6 +251,9 @@ class Selection:
             shown.update(of_request[request][:MESSAGES_MAX])
             left_out[request] = [first for first in of_request[request] if first not in shown]
         return [call for call, first in self.broadcasts.items() if first in shown], left_out
+
+    def _is_for_the_blamed_node(self, call: CallMessage) -> bool:
+        return any(transit.sent.to == self._blamed for transit in self.transits[call])
 
     def _is_a_lost_repair(self, call: CallMessage) -> bool:
         is_lost = any(transit.lost for transit in self.transits.get(call, ()))
@@ -247,3 +290,45 @@ def requests_in(record: Record) -> list[Request]:
         elif isinstance(event, events.OpEnded) and (request := waiting.pop((event.node, event.op), None)):
             request.ended, request.end = event, position
     return requests
+
+
+def client_names(record: Record, findings: Findings | None) -> dict[str, str]:
+    """Return the name of the client of each operation that has one."""
+    names = {}
+    for _, event in record.events:
+        if isinstance(event, events.OpStarted):
+            is_named = event.client and not OF_AN_OPERATION.fullmatch(event.client)
+            made_up = findings.people.made_up.get(event.node, "") if findings else ""
+            names[str(event.op)] = (event.client if is_named else made_up).capitalize()
+    if findings is not None:
+        ops = [op for op in findings.report.history if findings.is_followed(op.key)][-CLIENTS_NAMED:]
+        for op in (*ops, *findings.ops):
+            names |= {step.op: findings.people.of(op) for step in findings.begun_for(op)[:1]}
+    return names
+
+
+def _values_in_question(
+    violation: v.Violation | None, findings: Findings | None
+) -> tuple[set[str], set[str]]:
+    """Return the values that were found, and the others that should have been."""
+    match violation:
+        case v.WrongRead(found=found, allowed=allowed):
+            return {*found}, {value for values in allowed for value in values} - {*found}
+        case v.WrongCopy(found=found, expected=others) | v.DivergentReads(found=found, other_found=others):
+            return {*found}, {*others} - {*found}
+        case v.BrokenPromise() if findings is not None:
+            read = {v.text(value) for op in findings.ops for value in op.found}
+            return read, {*filter(None, [value_of(findings.missed)])}
+    return set(), set()
+
+
+def _without_repeated_reads(requests: Sequence[Request]) -> Iterator[Request]:
+    """A check often reads at each server in turn. The first of those reads stands for all that agree."""
+
+    def answer(request: Request) -> object:
+        if not request.is_a_read or request.ended is None:
+            return request
+        client = "" if OF_AN_OPERATION.fullmatch(request.started.client) else request.started.client
+        return client, request.key, request.ended.outcome, request.ended.values
+
+    return (next(same) for _, same in groupby(requests, answer))

@@ -1,1 +1,1 @@
-"""Format an explanation: its headline, its steps, and the final state of the nodes."""
+"""Put a failure into words, and lay out its report."""

@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 import re
-from collections import defaultdict
 from collections.abc import Sequence
 from itertools import chain, count
 
 from kvlab.check.history import Operation
-from kvlab.errors import listed
 from kvlab.explain.analysis.contradiction import node_of
 from kvlab.explain.recording.replay import MARGIN_MS, Replay
 from kvlab.script.commands import At, Begin, Command, Delete, Get, Put, Then
@@ -25,39 +23,29 @@ class ClientNames:
     """The clients of one run. Those in the headline get the first names."""
 
     def __init__(self, replay: Replay, headline_ops: Sequence[Operation]) -> None:
-        self._replay, self._headline_ops = replay, headline_ops
+        self._replay = replay
         self._known: dict[Operation, str] = {}  # an `expect` line has no place for a name
         taken = {self._name_in(command).lower() for command in replay.scenario.commands}
         numbered = (f"client {number}" for number in count(len(OUR_NAMES) + 1))
         free = chain((name for name in OUR_NAMES if name.lower() not in taken), numbered)
         unnamed = [op for op in headline_ops if not self.given_name(op)]
         nodes = [*map(node_of, unnamed), *map(node_of, replay.report.history), *replay.record.watches]
-        self._ours = dict(zip(dict.fromkeys(filter(None, nodes)), free, strict=False))
+        self.made_up = dict(zip(dict.fromkeys(filter(None, nodes)), free, strict=False))
+        """For each node, the name of its client if the scenario gives none."""
 
     def make_up_none(self, wrong: Operation | None, client: str) -> None:
         """Use only real names from now on, as a violation's headline does. `client` has made `wrong`."""
-        self._ours = {}
+        self.made_up = {}
         if wrong is not None and client:
             self._known[wrong] = client
 
     def of(self, op: Operation) -> str:
         """Return the name of this operation's client, to begin a sentence with."""
-        name = self._known.get(op) or self.given_name(op) or self._ours.get(node_of(op), CUSTOMER)
+        name = self._known.get(op) or self.given_name(op) or self.made_up.get(node_of(op), CUSTOMER)
         return name[0].upper() + name[1:]
 
     def within_a_sentence(self, op: Operation) -> str:
         return CUSTOMER.lower() if (name := self.of(op)) == CUSTOMER else name
-
-    def by_node(self) -> dict[str, str]:
-        """Return one name for each node. A picture has no room for more."""
-        return self._ours | {node_of(op): self.of(op) for op in self._headline_ops}
-
-    def who_uses_what(self) -> str:
-        """Say which nodes the clients in the headline ask: "Ann uses n1 and Ben uses n2 or n3"."""
-        nodes: dict[str, dict[str, None]] = defaultdict(dict)
-        for op in self._headline_ops:
-            nodes[self.within_a_sentence(op) if nodes else self.of(op)][node_of(op)] = None
-        return listed(f"{name} uses {listed(used, 'or')}" for name, used in nodes.items())
 
     def _name_in(self, command: Command) -> str:
         if isinstance(command, At | Then | Begin):

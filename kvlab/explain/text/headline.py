@@ -7,15 +7,12 @@ from kvlab.design.disk.serialize import text_of
 from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.text.words import short, spelled
 from kvlab.promises import GUARANTEES, SIBLINGS
-from kvlab.script.conditions import Sees
 from kvlab.script.step_result import StepFailure
 from kvlab.text.script_words import quoted
 
 
 def headline_of(findings: Findings) -> str:
     """Return "Ann wrote 'milk' to k and heard ok. Later, Ben read nothing. That breaks linearizable."."""
-    if findings.crash_text:
-        return f"{findings.crash_text}."
     sentences = []
     for at, op in enumerate(findings.ops):
         when = _when(op, findings.ops[at - 1], at) if at else ""
@@ -59,8 +56,6 @@ def _verdict(findings: Findings, failure: StepFailure) -> str:
         return f"That breaks {failure.expected}."
     if failure.expected in GUARANTEES:
         return f"The end breaks {failure.expected}: {found}."
-    if isinstance(findings.condition, Sees):
-        return f"At the end, {found}."
     if _certainly_misses_a_write(findings):
         return "That read misses the write."
     return f"Expected {failure.expected}, but found {found.rstrip('.')}."

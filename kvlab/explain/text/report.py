@@ -1,14 +1,13 @@
-"""Lay out a counterexample as text, with as many of its lines and events as fit. It needs only ASCII."""
+"""Lay out a counterexample as text, with its story and as many of its lines as fit. It needs only ASCII."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 
-from msgspec.structs import replace
-
 from kvlab.explain.counterexample import Counterexample
 from kvlab.explain.text.call_rows import call_rows
-from kvlab.explain.text.rows import BLANK, COLUMNS, Role, Row, time_text, wrapped_to
+from kvlab.explain.text.event_rows import event_rows, story_rows
+from kvlab.explain.text.rows import BLANK, COLUMNS, Role, Row, wrapped_to
 from kvlab.text.cells import columns_of
 from kvlab.text.wrapping import with_command
 from kvlab.world.print_capture import Prints
@@ -16,6 +15,8 @@ from kvlab.world.print_capture import Prints
 ROWS = 23
 """On a screen with 24 rows, the shell's prompt takes the last one."""
 PRINTS_SHOWN = 20
+CODE_ROWS_WANTED = 10
+"""A story gets denser to leave so many rows for the code, or half of them."""
 HEADLINE_ROWS, SENTENCE_ROWS = 4, 2
 """The most rows for the headline, and for any other sentence."""
 TO_PLAY, TO_SEE_MORE = "Step through this run:", "To see more, add --all."
@@ -40,16 +41,15 @@ def report_rows(
 ) -> list[Row]:
     """Return what went wrong, the rule, and how it came about.
 
-    `rows` is None if there is no limit. Then the long account follows.
+    `rows` is None if there is no limit. Then all events follow.
     """
     top = opening_rows(found, columns, is_whole=rows is None)
     top += [BLANK, *figure] if figure else []
     room = None if rows is None else rows - len(top) - 1
     timeline = timeline_rows(found, columns, room)
     report = [*top, *([BLANK, *timeline] if timeline else [])][:rows]
-    if rows is None and found.explanation is not None:
-        steps = replace(found.explanation, headline="").lines(min(columns, COLUMNS))
-        report += [BLANK, Row("Step by step:", Role.CALL), *map(Row, steps)]
+    if rows is None and found.steps:
+        report += [BLANK, Row("Step by step:", Role.CALL), *event_rows(found.steps, columns)]
     return report
 
 
@@ -67,11 +67,15 @@ def opening_rows(found: Counterexample, columns: int, *, is_whole: bool = False)
 
 def timeline_rows(found: Counterexample, columns: int, rows: int | None) -> list[Row]:
     """Return the story, and then the calls that still fit."""
-    story = wrapped_to(found.story, columns, SENTENCE_ROWS)
-    margin = max((len(time_text(event.at_ms)) for event in found.events), default=0)
-    for event in sorted(found.events, key=lambda event: (event.step, event.at_ms)):
-        story += wrapped_to(event.text, columns, SENTENCE_ROWS, f"{time_text(event.at_ms):>{margin}}  ")
-    return [*map(Row, story), *call_rows(found.calls, columns, rows and rows - len(story))][:rows]
+    story = [*map(Row, wrapped_to(found.story, columns, None if rows is None else SENTENCE_ROWS))]
+    if rows is None:
+        story += event_rows(found.events, columns)
+    else:
+        for_code = min(len(call_rows(found.calls, columns, rows)), max(CODE_ROWS_WANTED, rows // 2))
+        story += story_rows(found.events, columns, rows - len(story), for_code)
+    code = call_rows(found.calls, columns, None if rows is None else rows - len(story))
+    has_a_gap = story and code and (rows is None or len(story) + len(code) < rows)
+    return [*story, *([BLANK] if has_a_gap else []), *code][:rows]
 
 
 def print_rows(prints: Prints, columns: int, most: int | None, to_see_all: str) -> list[Row]:

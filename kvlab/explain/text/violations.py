@@ -29,7 +29,7 @@ class Words(NamedTuple):
 
 
 def words_for(violation: v.Violation) -> Words:
-    key, node = _key(violation.key), violation.node
+    key, node = key_text(violation.key), violation.node
     match violation:
         case v.WrongRead(client=client, found=found, allowed=allowed):
             is_part = bool(found) and len(allowed) == 1 and set(found) < set(allowed[0])
@@ -68,7 +68,7 @@ def words_for(violation: v.Violation) -> Words:
         case v.TooManyCopies(stored_on=stored_on):
             return Words(f"{listed(stored_on)} all store {key}", "one copy")
         case v.WrongEviction(evicted=evicted):
-            got = f"{node} has evicted {listed(map(_key, evicted)) if evicted else 'no cart'}"
+            got = f"{node} has evicted {listed(map(key_text, evicted)) if evicted else 'no cart'}"
             return Words(got, f"{key} is evicted", f", and has kept {key}, which was used longest ago")
         case v.WrongKeyCount(found=number, expected=wanted):
             got = f"{node} has {number} {'key' if number == 1 else 'keys'} in `self.store`"
@@ -141,7 +141,7 @@ def _wrong_copy(wrong: v.WrongCopy) -> Words:
     after, expected = _after(wrong.waited_ms), _values(wrong.expected)
     if wrong.is_a_hint:
         nodes = f"{wrong.node} or {wrong.other_node}" if wrong.other_node else wrong.node
-        got = f"{after}kvlab finds no {expected} for {_key(wrong.key)} on {nodes}"
+        got = f"{after}kvlab finds no {expected} for {key_text(wrong.key)} on {nodes}"
         where = "in `self.store` or in a table of hints"
         return Words(got, f"{expected} on {nodes}, {where}", f", {where}")
     got = f"{after}{wrong.node} has {_values(wrong.found)} in store[{short(wrong.key, KEY_MAX)}]"
@@ -151,7 +151,7 @@ def _wrong_copy(wrong: v.WrongCopy) -> Words:
 
 
 def _wrong_replicas(wrong: v.WrongReplicas) -> Words:
-    got = f"{wrong.node} names {list(wrong.found)} for {_key(wrong.key)}"
+    got = f"{wrong.node} names {list(wrong.found)} for {key_text(wrong.key)}"
     if wrong.other_node:
         return Words(
             f"{got}, but {wrong.other_node} names {list(wrong.expected)}", "the same list on every server"
@@ -167,7 +167,7 @@ def _who(client: str) -> str:
     return client.capitalize() or CUSTOMER
 
 
-def _key(key: str) -> str:
+def key_text(key: str) -> str:
     text = key if key.isprintable() and key else repr(key)
     return text if len(text) <= KEY_MAX else f"{text[: KEY_MAX - 3]}..."
 

@@ -143,9 +143,9 @@ def test_of_several_late_answers_only_the_one_that_ends_the_wait_is_drawn_arrivi
     ("lines", "label", "troubles"),
     [
         ("kill n2\nkill n3", "n2 and n3 are killed", {"n2": "dead", "n3": "dead"}),
-        ("kill n2\nrestart n2 empty", "n2 is killed. n2 restarts with an empty disk", {}),
-        ("partition n2 | others", "A cut separates n2 from n1 and n3", {"n2": "cut off"}),
-        ("partition n2 | others\nwait 1ms\nheal", "The network heals", {}),
+        ("kill n2\nrestart n2 empty", "n2 restarts with an empty disk", {}),
+        ("partition n2 | others", "n2 is cut off", {"n2": "cut off"}),
+        ("partition n2 | others\nwait 1ms\nheal", "The cut heals", {}),
         ("pause n2", "n2 is paused", {"n2": "paused"}),
         ("skew n2 -5s", "n2's clock is 5 seconds behind", {}),
     ],
@@ -179,10 +179,9 @@ def test_long_run_keeps_its_last_writes_and_says_what_it_leaves_out():
     run = Run.of(f"{writes}get cart via n2\nput other eggs via n2\nexpect get cart via n1 = v29")
     gaps = [row["label"] for row in run.rows if row["kind"] == "gap"]
     drawn = sum(row["kind"] == "request" for row in run.rows)
-    assert gaps[0] == f"{33 - drawn - 2} other requests"
-    assert gaps[1].endswith(" reads at n2, and gets 'v29'")
-    assert gaps[2].endswith(" writes 'eggs' to other at n2, and hears ok")
-    assert drawn == REQUESTS_MAX - 1
+    assert gaps[0] == f"{33 - drawn - 1} other requests"
+    assert gaps[1].endswith(" writes 'eggs' to other at n2, and hears ok")
+    assert drawn == REQUESTS_MAX
 
 
 def test_wrong_copy_ends_with_what_each_server_has():

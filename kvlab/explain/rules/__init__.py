@@ -1,1 +1,0 @@
-"""The rules that choose what an explanation tells. Start at table.py."""

@@ -1,0 +1,126 @@
+"""The story of a report has each write, fault and request that its failure needs, before any code."""
+
+import pytest
+
+from kvlab.explain.events.fault_events import FAULTS_MAX
+from kvlab.explain.text.event_rows import LEFT_OUT
+from kvlab.explain.text.report import report_rows
+from kvlab.explain.text.rows import Role
+from tests.explain.small import COPIES, STALE, story
+
+PLACED = f"""{COPIES}
+    @kvlab.replicas
+    def owners(self, key):
+        return self.nodes[:2]
+"""
+KEEPS_THE_FIRST = COPIES.replace("self.store[key] = value", "self.store.setdefault(key, value)")
+
+
+def words(found, rows):
+    report = report_rows(found, 80, rows)
+    assert len(report) <= rows
+    return " ".join(word for row in report for word in row.text.split())
+
+
+def test_write_of_each_value_in_the_headline_is_told_however_old_it_is(found_in):
+    others = "; ".join(f"put k v{number} via n1" for number in range(12))
+    told = story(
+        found_in(KEEPS_THE_FIRST, f"put k milk via n1; put k eggs via n2; {others}; expect k at n1 = eggs")
+    )
+    assert told[:3] == [
+        "A customer writes 'milk' at n1, and hears ok. n1, n2 and n3 store it.",
+        "A customer writes 'eggs' at n2, and hears ok. No server changes its value.",
+        "4 other requests.",
+    ]
+
+
+def test_read_that_did_not_repair_and_the_time_after_it_are_told(found_in):
+    lines = (
+        "partition n3 | n1 n2; put k milk via n1; heal; get k via n3 as ben; wait 10s; expect k at n3 = milk"
+    )
+    assert story(found_in(COPIES, lines))[-2:] == [
+        "Ben reads at n3, and gets nothing.",
+        "For 10 seconds, no server changes store['k'].",
+    ]
+
+
+def test_design_that_does_not_use_the_store_is_not_said_to_change_nothing(found_in):
+    found = found_in(
+        COPIES.replace("self.store[key] =", "self.disk[key] ="), "put k milk; wait 2s; expect get k = milk"
+    )
+    assert story(found)[:2] == [
+        "A customer writes 'milk' at n1, and hears ok.",
+        "The servers run for 2 seconds.",
+    ]
+
+
+def test_many_reads_that_agree_do_not_push_a_write_out(found_in):
+    reads = "get k via n2; " * 12
+    told = story(found_in(KEEPS_THE_FIRST, f"put k milk; put k tea; {reads}expect get k via n3 = eggs"))
+    assert "writes 'tea'" in told[1]
+    assert len(told) < 7
+
+
+@pytest.mark.parametrize(
+    ("lines", "told"),
+    [
+        ("kill n3; restart n3; kill k#2", "n3 restarts. n2 is killed."),
+        ("kill n3; restart n3; kill n3", "n3 restarts. n3 is killed."),
+        ("kill n2; restart k#2 empty", "n2 restarts with an empty disk. n2 loses store['k']."),
+        ("blackout n3; restart n3", "n3 loses power. n3 restarts."),
+        (
+            "kill n3; get k via n1; restart n3",
+            "n3 is killed. A customer reads at n1, and gets 'tea'. n3 restarts.",
+        ),
+        ("backup k#1; partition n3 | others", "n1 gets a backup of its disk. n3 is cut off."),
+        ("partition n3 | others; partition n2 | others", "n3 is cut off. Now only n2 is cut off."),
+        ("add n4", "n1, n2 and n3 restart. n4 joins."),
+        ("remove n3", "n3 is removed. n1 and n2 restart."),
+        ("cut from n1 to n2", ""),
+    ],
+)
+def test_faults_are_told_in_the_order_of_their_lines(found_in, lines, told):
+    replicas, _, *rest = story(
+        found_in(PLACED, f"put k tea via n1; wait 99ms; {lines}; expect k at n1 = eggs")
+    )
+    assert (replicas, " ".join(rest)) == ("For n1, k belongs on n1 and n2.", told)
+
+
+def test_replicas_need_no_sentence_if_the_write_shows_them(found_in):
+    methods = PLACED.replace("majority(", "each(self.owners(key), ")
+    assert len(story(found_in(methods, "put k tea via n1; expect k at n1 = eggs"))) == 1
+
+
+def test_loss_says_some_if_a_newer_hold_has_saved_a_message(found_in):
+    lines = "hold all to n3 lost; hold all to n3 as h; put a eggs via n1; wait 9ms; release h; wait 9ms"
+    found = found_in(
+        COPIES, f"{lines}; put b eggs via n1; put k milk via n1; wait 9ms; expect k at n3 = milk"
+    )
+    assert story(found)[0].startswith("Some messages to n3 are lost.")
+
+
+def test_small_screen_keeps_the_whole_story_and_drops_code(found_in):
+    found = found_in(COPIES, "kill n2; wait 99ms; restart n2; wait 99ms; " * 6 + STALE)
+    for rows in 9, 23, 39:
+        rest = words(found, rows)
+        for text in story(found):
+            assert text in rest
+            rest = rest.partition(text)[2]
+    assert "[198 ms] n2 is killed." in words(found, 9), "a paragraph hides no long time"
+    assert "ms]" not in words(found, 39)
+    assert Role.CODE not in [row.role for row in report_rows(found, 80, 9)]
+    assert words(found, 39).index("Ben reads at") < words(found, 39).index("return self.store.get(key)")
+
+
+def test_story_that_cannot_fit_says_so_and_keeps_its_end(found_in):
+    found = found_in(COPIES, "pause n2; wait 9ms; resume n2; wait 9ms; " * FAULTS_MAX + STALE)
+    assert story(found)[0] == f"{FAULTS_MAX + 1} earlier faults."
+    assert LEFT_OUT in words(found, 7)
+    assert words(found, 7).endswith(" ".join(story(found)[-3:]))
+
+
+def test_step_has_its_lines_and_what_it_has_changed(found_in):
+    _, _, keep, _, read, _ = found_in(COPIES, STALE).steps
+    assert keep.text == "n1 to n2, n3 (lost) and n1: keep('k', 'milk'). n1 and n2 store 'milk'."
+    assert (keep.node, keep.lines, keep.changed) == ("n1", (4, 8), ("store['k']",))
+    assert read.text == "Ben reads at n3. n3 has no copy in `store`."
