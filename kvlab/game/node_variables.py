@@ -15,7 +15,7 @@ from kvlab.errors import UserError
 from kvlab.explain.analysis.static_analysis import Additions, additions, has_data_elsewhere
 from kvlab.explain.recording.change_detection import GIVEN
 from kvlab.explain.recording.steps import Variable
-from kvlab.explain.recording.value_snapshots import MISSING, PLAIN, UNSEEN, copied, is_whole
+from kvlab.explain.recording.value_snapshots import MISSING, PLAIN, copied, is_whole
 from kvlab.explain.text.times import time_of_day
 from kvlab.explain.text.words import name_of, short
 from kvlab.game.level import Level
@@ -116,8 +116,10 @@ def part_for(key: str, value: object, nodes: Sequence[str]) -> object:
 def in_python(value: object, key: str) -> str:
     """Of a dict that has the key, show only that entry."""
     if isinstance(value, dict) and dict.__contains__(value, key):
-        others = {UNSEEN: UNSEEN} if dict.__len__(value) > 1 else {}
-        return short(others | {key: copied(dict.get(value, key))}, ADDED_ROOM * 2)
+        entry = short({key: copied(dict.get(value, key))}, ADDED_ROOM * 2)[1:-1]
+        before = "" if next(iter(value)) == key else "..., "
+        after = "" if next(reversed(value)) == key else ", ..."
+        return f"{{{before}{entry}{after}}}"
     return short(copied(value), ADDED_ROOM)
 
 

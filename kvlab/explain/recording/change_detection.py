@@ -13,7 +13,15 @@ from typing import Any
 
 from kvlab.design.node import Node
 from kvlab.explain.recording.steps import LOG, Variable
-from kvlab.explain.recording.value_snapshots import MISSING, ValueCopy, copied, copy_of, extended, is_same
+from kvlab.explain.recording.value_snapshots import (
+    MISSING,
+    ValueCopy,
+    copied,
+    copy_of,
+    extended,
+    is_same,
+    matches,
+)
 
 GIVEN = ("me", "nodes", "peers", "store", "disk", "random", "_Node__calls")
 """The attributes that kvlab gives each node."""
@@ -65,8 +73,8 @@ class NodeWatch:
         Unless it `is_thorough`, a look begins with one fast `==`. That misses a new order, and True over 1.
         """
         self.work += self._work_to_compare
-        is_equal = not self._written and _are_equal(self._expected, self._watched())
-        if is_equal and not (is_thorough and any(map(self._is_stale, (LOG, *self._names, *self._recent)))):
+        is_equal = not self._written and matches(self._expected, self._watched())
+        if is_equal and not (is_thorough and self._has_a_subtle_change()):
             return []
         names = {Variable("self", name): None for name in self._attributes if name not in self._ignored}
         due = {LOG: None} | self._names | names | self._written | self._recent
@@ -107,6 +115,11 @@ class NodeWatch:
             self._live(LOG),
             *[dict.get(disk, key, MISSING) for key in self._watched_keys],
         ]
+
+    def _has_a_subtle_change(self) -> bool:
+        """If a copy isn't its own pattern, `==` has been thorough already."""
+        copies = ((variable, self._copies[variable]) for variable in (LOG, *self._names, *self._recent))
+        return any(copy.pattern is copy.value and self._is_stale(variable) for variable, copy in copies)
 
     def _expect_no_change(self) -> None:
         copies = [self._copies[variable] for variable in (LOG, *self._recent, *self._names)]
@@ -149,11 +162,3 @@ class NodeWatch:
         if variable.place == "disk" and copy.can_change:
             self._recent[variable] = None
         return copy.value
-
-
-def _are_equal(patterns: list[object] | None, values: list[object]) -> bool:
-    """After a change, Python may ask the reader's own `__eq__`, which doesn't expect a copy."""
-    try:
-        return patterns == values
-    except Exception:
-        return False

@@ -1,6 +1,6 @@
 """Turn the events of Python's tracer into calls and executions. The tracer itself is in record.py.
 
-After a statement, we copy only those local variables that it mentions, and only if they have changed.
+After a statement, we copy only those local variables that have changed.
 """
 
 from __future__ import annotations
@@ -16,7 +16,15 @@ from typing import Any
 from kvlab.design.node import Node
 from kvlab.explain.recording.source_index import Function, SourceIndex, StatementKind
 from kvlab.explain.recording.steps import Call, CallEnd, Execution, Local, NodeStep
-from kvlab.explain.recording.value_snapshots import MISSING, PLAIN, ValueCopy, copied, copy_of, is_same
+from kvlab.explain.recording.value_snapshots import (
+    MISSING,
+    PLAIN,
+    ValueCopy,
+    copied,
+    copy_of,
+    is_same,
+    matches,
+)
 
 SHARED_FROM_PARTS = 20
 """A value with so many parts is copied once, however many calls get it as an argument."""
@@ -185,6 +193,20 @@ class ExecutionLog:
                 call.locals.pop(name, None)
                 if local := self._look(call, name, variables.get(name, MISSING), execution):
                     execution.assigned[name] = local.copy.value
+        self._look_at_aliases(execution, variables)
+
+    def _look_at_aliases(self, execution: Execution, variables: Mapping[str, Any]) -> None:
+        """After a call or a wait, the fast `==` has to do."""
+        has_mutated = execution.statement.mutates and (execution.changes or execution.assigned)
+        if not has_mutated and not execution.callees and execution.end_step is execution.step:
+            return
+        for name, before in [*execution.call.locals.items()]:
+            live = variables.get(name, MISSING)
+            is_known = name in execution.used or name in execution.assigned or not before.copy.can_change
+            if not is_known and (has_mutated or not matches(before.copy.pattern, live)):
+                after = self._look(execution.call, name, live, None)
+                if after is not None and after is not before:
+                    execution.aliased[name] = after.copy.value
 
     def _look(self, call: Call, name: str, live: object, by: Execution | None) -> Local | None:
         """Return a variable as it is now. None if it doesn't exist, or is the node itself."""

@@ -223,7 +223,7 @@ class Call:
     end: CallEnd = CallEnd.RUNNING
     result: Any = MISSING
     locals: dict[str, Local] = field(default_factory=dict)
-    """As they were when a statement last mentioned them."""
+    """As they were when we last looked at them."""
     loops: dict[SourceStatement, Execution] = field(default_factory=dict)
     """Where each `for` loop has last begun."""
 
@@ -262,6 +262,8 @@ class Execution:
     """The local variables and constants that it mentions, as they were before it."""
     assigned: dict[str, Any] = field(default_factory=dict)
     """The local variables that it binds, or changes in place."""
+    aliased: dict[str, Any] = field(default_factory=dict)
+    """Other local variables that have changed meanwhile, because they share an object."""
     reads: dict[Variable, Assignment | None] = field(default_factory=dict)
     """The node's variables that it reads, each with the change that it found there."""
     changes: list[Assignment] = field(default_factory=list)

@@ -36,7 +36,8 @@ LAST_ENTRIES = 8
 """Entries to keep of a list or dict that is too long."""
 
 PLAIN = frozenset({str, int, float, bool, bytes, type(None)})
-_CONTAINERS = (dict, tuple, list, deque, set, frozenset)
+_SETS = (set, frozenset)
+_CONTAINERS = (dict, tuple, list, deque, *_SETS)
 _MORE_THAN_FIELDS = (Node, str, int, float, bytes, bytearray)
 
 
@@ -150,6 +151,14 @@ def copied(original: object) -> Any:
     return original if type(original) in PLAIN else _Copier().copy(original)
 
 
+def matches(pattern: object, original: object) -> bool:
+    """After a change, Python may ask the reader's own `__eq__`, which doesn't expect a copy."""
+    try:
+        return bool(pattern == original)
+    except Exception:
+        return False
+
+
 def is_same(copy: ValueCopy, original: object) -> bool:
     """Return whether a value is as it was copied."""
     return are_same(copy.value, original) if copy.pattern is copy.value else copy.pattern == original
@@ -157,28 +166,28 @@ def is_same(copy: ValueCopy, original: object) -> bool:
 
 def are_same(copy: Any, other: Any) -> bool:
     """Compare a copy with another one, or with an original. Unlike `==`, tell True from 1, and mind order."""
+    if copy is other:
+        return True
     kind = type(copy)
-    if copy is other or kind in PLAIN:
-        return copy is other or (kind is type(other) and copy == other)
-    if kind is ObjectCopy:
-        if type(other) is ObjectCopy:
-            return copy.kind == other.kind and are_same(copy.fields, other.fields)
-        return copy.kind == type(other).__name__ and are_same(copy.fields, _fields(other))
-    if (base := _base_of(kind)) is None:
-        return kind is Foreign and copy == other
-    if (kind is not type(other) and kind is not _class_of_copy(other)) or len(copy) != base.__len__(other):
-        return False
-    if kind is not type(other) and is_yours(type(other)) and _fields(other):
-        return False
-    if base is dict:
-        view = _dict_class(other)
-        ours, theirs = [*copy, *copy.values()], [*view.keys(other), *view.values(other)]
-    elif base in (set, frozenset):
-        members, theirs = {one: one for one in copy}, [*base.__iter__(other)]
-        ours = [members.get(one, MISSING) for one in theirs]
-    else:
-        ours, theirs = copy, [*base.__iter__(other)]
-    return all(map(is_, ours, theirs)) or all(map(are_same, ours, theirs))
+    if kind is not type(other):
+        if kind is ObjectCopy:
+            return copy.kind == type(other).__name__ and are_same(copy.fields, _fields(other))
+        if kind is not _class_of_copy(other) or (is_yours(type(other)) and _fields(other)):
+            return kind is Foreign and copy == other
+        base = _base_of(kind)
+        other = dict(_dict_class(other).items(other)) if base is dict else base(base.__iter__(other))
+    if isinstance(copy, dict):
+        if not all(map(is_, copy, other)) and not all(map(are_same, copy, other)):
+            return False
+        copy, other = copy.values(), other.values()
+    elif isinstance(copy, _SETS):
+        members = {one: one for one in copy}
+        return len(copy) == len(other) and are_same([members.get(one, MISSING) for one in other], [*other])
+    elif kind is ObjectCopy:
+        return copy.kind == other.kind and are_same(copy.fields, other.fields)
+    elif not isinstance(copy, _CONTAINERS):
+        return bool(copy == other)
+    return len(copy) == len(other) and (all(map(is_, copy, other)) or all(map(are_same, copy, other)))
 
 
 def leaves(value: object) -> Iterator[object]:
@@ -296,7 +305,7 @@ class _Copier:
     def _copy_container(self, original: Any, base: Any) -> Any:
         if base is dict:
             return self._copy_dict(original)
-        if base in (set, frozenset):
+        if base in _SETS:
             return self._copy_set(original, base)
         parts_before = self.parts
         last = [self.copy(entry) for entry in _last_entries(original, base)]

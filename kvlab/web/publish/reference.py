@@ -431,7 +431,8 @@ def debugger_limits() -> Iterator[str]:
     yield (
         f"After {record.ROUTINE_EXECUTIONS_MAX * effort.work:,} lines, or sooner if their values are large, "
         "kvlab records only the calls about the failure's key, and those near the end of the run. It may "
-        "also stop following a large attribute, and says that it doesn't know its value."
+        "also stop following a large attribute, and says that it doesn't know its value. If even "
+        "that is too much work, the report has no lines, and the debugger doesn't open."
     )
     yield (
         f"On the site, a failure begins with a smaller record, of {value_snapshots.PARTS_MAX:,} parts for "

@@ -159,6 +159,9 @@ def test_each_value_and_outcome_is_what_python_had(scenario_of, seed):
     work = next(call for call in record.log.calls if call.function.name == "work")
     executions = [one for one in work.executions if not words.code(one.statement)[0].startswith("except")]
     assert [one.statement.line for one in executions] == [entry.line for entry in real]
+    variables = {}
     for execution, entry, following in zip(executions, real, real[1:], strict=False):
         print(*words.code(execution.statement), words.values(execution))  # the last one has failed
         check(words, execution, entry, following.before)
+        variables |= execution.assigned | execution.aliased
+        assert all(written(value) == written(following.before[name]) for name, value in variables.items())
