@@ -30,7 +30,7 @@ from kvlab.course.runner.result_cache import Caching
 from kvlab.course.verdict import PieceVerdict
 from kvlab.course.verdict_text import ROWS, Line, next_steps, rows_of_prints, verdict_lines
 from kvlab.errors import KvlabError, UserError
-from kvlab.explain.text.report import TO_PLAY
+from kvlab.explain.text.report import TO_PLAY, report_size
 from kvlab.script.debugger import KEYS, Quit
 from kvlab.text.textfile import pinned, read_text
 from kvlab.text.wrapping import short_path, width, with_command
@@ -115,7 +115,16 @@ def check_command(
         reported = any((as_json, junit, gradescope))
         only = tuple(checks_named(of, only))
         again = _command(of, chapter, piece)
-        lines_of = partial(verdict_lines, again=again, whole=whole, columns=width(), piece=str(piece or ""))
+        columns, rows = report_size()  # the next command takes the last row
+        lines_of = partial(
+            verdict_lines,
+            again=again,
+            whole=whole,
+            columns=width(),
+            piece=str(piece or ""),
+            rows=rows - 1,
+            report_columns=columns,
+        )
         if debugged and reported:
             raise UserError("a run with --pdb is never a grade. Leave out --json, --junit and --gradescope")
         if debugged and play:
@@ -268,7 +277,8 @@ def saved_failure(of: Exercise, verdict: PieceVerdict, folder: Path) -> str:
 def _before_the_trace(lines_of: Callable[..., list[Line]], verdict: PieceVerdict) -> list[Line]:
     """Make room for the whole report, so the terminal scrolls now, and not while you read."""
     lines = lines_of(verdict, tracing=True)
-    rows = 0 if shows_task(verdict) else rows_of_prints(verdict, width()) + ROWS + 1
+    columns, rows = report_size()
+    rows = 0 if shows_task(verdict) else rows_of_prints(verdict, columns) + min(rows, ROWS + 1)
     return lines + [("", "")] * (rows - len(lines))
 
 

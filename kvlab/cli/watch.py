@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextlib
 import shlex
 import shutil
-import sys
 import time
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
@@ -35,11 +34,12 @@ from kvlab.course.verdict import CheckOutcome, CheckStatus, PieceVerdict
 from kvlab.course.verdict_text import ROWS, Line, colored, next_steps, rows_of_prints, verdict_lines
 from kvlab.course.workspace import Workspace
 from kvlab.errors import listed
+from kvlab.explain.text.report import report_size
 from kvlab.lab.progress.reader_progress import Reader
 from kvlab.text.wrapping import WIDTH_MAX, short_path, width, with_command, wrapped
 
-END_ROWS = 4
-"""Below a report: the command that plays it and the keys, each after an empty row."""
+REPORT_ROWS = 22
+"""A report gives up rows to keep the prints in view, but keeps so many."""
 
 
 class Progress(msgspec.Struct, frozen=True):
@@ -59,6 +59,7 @@ class Progress(msgspec.Struct, frozen=True):
     """What a file of mydb began as."""
     is_tracing: bool = False
     """The failure has no trace yet."""
+    report_columns: int = 0
 
     @property
     def is_mydb(self) -> bool:
@@ -110,15 +111,16 @@ class Progress(msgspec.Struct, frozen=True):
         self, file: Path, *, whole: bool = False, columns: int = WIDTH_MAX, rows: int | None = None
     ) -> list[Line]:
         """Return the lines to show. If they don't fit into `rows`, leave out the list of all checks."""
-        lines = list(self._screen(file, whole, False, columns, ROWS))
+        lines = list(self._screen(file, whole, False, columns, rows or ROWS))
         if whole or rows is None or (len(lines) < rows and not self.is_tracing):
             return lines
         room = rows - len([*self._end(columns)]) - 1  # the cursor has the last row
-        lines = list(self._screen(file, whole, True, columns, min(ROWS, room)))
         prints = rows_of_prints(self.verdict, columns)
+        for_prints = max(0, min(prints, room - REPORT_ROWS))
+        lines = list(self._screen(file, whole, True, columns, room - for_prints))
         if prints and self.verdict.first and not shows_task(self.verdict):
             # The screen scrolls. With one height before and after the trace, the verdict stays in its row.
-            height = prints + min(rows - 1, ROWS + END_ROWS)
+            height = prints - for_prints + rows - 1
             lines[-1:-1] = [("", "")] * (height - len(lines))
         return lines
 
@@ -161,6 +163,7 @@ class Progress(msgspec.Struct, frozen=True):
             folded=folded,
             columns=columns,
             rows=rows,
+            report_columns=self.report_columns,
             tracing=self.is_tracing,
         )
         yield from self._end(columns)
@@ -410,8 +413,10 @@ def _progress(watcher: PieceWatcher, verdict: PieceVerdict) -> Progress:
 
 
 def _screen(now: Progress, piece: Path, *, whole: bool = False) -> list[Line]:
-    rows = shutil.get_terminal_size().lines if sys.stdout.isatty() else None
-    return now.screen(piece, whole=whole, columns=width(), rows=rows)
+    rows = shutil.get_terminal_size((0, 0)).lines or None
+    return replace(now, report_columns=report_size()[0]).screen(
+        piece, whole=whole, columns=width(), rows=rows
+    )
 
 
 def _show(now: Progress, piece: Path, *, whole: bool = False) -> None:

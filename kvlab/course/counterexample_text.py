@@ -15,7 +15,7 @@ from kvlab.explain.text.rows import BLANK, COLUMNS, Role, Row
 from kvlab.text.wrapping import wrapped
 
 CODE_ROWS_MIN = 9
-"""The rows that a figure must leave for the reader's lines, if they need so many."""
+"""The rows that a figure must leave for the story and the reader's lines, if they need so many."""
 COLORS = {
     Role.HEADLINE: "bold",
     Role.NOTE: "yellow",
@@ -30,7 +30,6 @@ def counterexample_lines(check: Check, columns: int, rows: int | None) -> list[t
     assert check.failure is not None
     found = check.failure.counterexample
     assert found is not None
-    columns = min(columns, COLUMNS)  # a student and a teacher see the same lines, whatever their windows
     figure = _figure(check, found, columns, rows)
     lines = report_rows(found, columns, rows, figure=figure)
     if not found.calls and not figure and check.failure.trail:
@@ -55,7 +54,7 @@ def lines_before_the_trace(check: Check, columns: int) -> list[tuple[str, str]]:
     found = check.failure.counterexample if check.failure else None
     rows = []
     if found is not None and has_final_headline(found):
-        rows = opening_rows(replace(found, notes=()), min(columns, COLUMNS))
+        rows = opening_rows(replace(found, notes=()), columns)
     rule = "" if rows or check.milestone else f"Check: {check.rule} "
     waiting = wrapped(rule + while_tracing(check), columns=columns).splitlines()
     return [*in_color([*rows, BLANK]), *((line, "dim") for line in waiting)]
@@ -70,7 +69,7 @@ def _figure(check: Check, found: Counterexample, columns: int, rows: int | None)
     measurement = check.measurement
     if measurement is None or measurement.value <= measurement.goal:
         return []
-    figures = [*_figures(measurement, columns)]
+    figures = [*_figures(measurement, min(columns, COLUMNS))]
     if rows is None:
         return figures[0]
     for_code = min(CODE_ROWS_MIN, len(timeline_rows(found, columns, None)))

@@ -72,6 +72,7 @@ def verdict_lines(
     columns: int = WIDTH_MAX,
     piece: str = "",
     rows: int = ROWS,
+    report_columns: int = 0,
     brief: bool = False,
     tracing: bool = False,
 ) -> list[Line]:
@@ -79,7 +80,8 @@ def verdict_lines(
     first. `folded`: leave out the list of checks, because there's no room for it. `piece`: the file, if it
     isn't the one in the reader's workspace. `rows`: the room for a project's verdict. `brief`: with
     `whole`, each report of a design still has to fit into that room.
-    `tracing`: its failure has no trace yet."""
+    `tracing`: its failure has no trace yet. `report_columns`: as in `failure_lines`."""
+    report_columns = report_columns or min(columns, COLUMNS)
     title = f"{label(verdict.chapter)}: {verdict.title}"
     lines: list[Line] = [(title, "bold"), ("", "")]
     if verdict.broken:
@@ -90,7 +92,7 @@ def verdict_lines(
         command = with_command("again    ", again, columns) if again else ""
         return [*lines, ("", ""), *colored(command)]
     if isinstance(verdict.chapter, str) and verdict.first is not None and not whole:
-        return _first_failure_of_a_design(verdict, title, again, columns, rows, tracing=tracing)
+        return _first_failure_of_a_design(verdict, title, again, report_columns, rows, tracing=tracing)
     if verdict.current is not None and verdict.first is not None:
         where = (
             milestone_text.REGRESSED
@@ -109,7 +111,9 @@ def verdict_lines(
     for check in explained:
         lines += [
             *_heading(check, columns),
-            *failure_lines(check, again, verdict.seed, columns, paste, rows if brief else None),
+            *failure_lines(
+                check, again, verdict.seed, columns, paste, rows if brief else None, report_columns
+            ),
             ("", ""),
         ]
     if whole and verdict.first is not None and verdict.count:
@@ -344,11 +348,18 @@ def paste_line(number: Key, piece: str = "") -> str:
 
 
 def failure_lines(
-    check: Check, again: str, seed: int, columns: int = WIDTH_MAX, paste: str = "", rows: int | None = ROWS
+    check: Check,
+    again: str,
+    seed: int,
+    columns: int = WIDTH_MAX,
+    paste: str = "",
+    rows: int | None = ROWS,
+    report_columns: int = 0,
 ) -> Iterator[Line]:
     """Explain why one check failed. `again`: as in `verdict_lines`, or "" to leave it out. `paste`: from
     `paste_line`, or "" where the reader has no Python to paste into. `rows`: the room for a
-    design's report, without its prints. None: all of it."""
+    design's report, without its prints. None: all of it. `report_columns`: its width, if a terminal
+    gives one."""
     found = check.failure
     assert found is not None
     command = again if found.shared else f"{again} --only {check.name}"
@@ -356,7 +367,7 @@ def failure_lines(
     end = [("", ""), *colored(with_command("  again    ", command, columns))] if again else []
     if found.counterexample is not None:
         yield from _above(print_lines(found.counterexample.printed, columns, again, whole=rows is None))
-        yield from (*counterexample_lines(check, columns, rows), *end)
+        yield from (*counterexample_lines(check, report_columns or min(columns, COLUMNS), rows), *end)
         return
     yield from colored(wrapped(check.rule, columns=columns), "bold")
     if check.outcome is CheckOutcome.TO_DO:

@@ -149,7 +149,7 @@ def test_the_parts_with_the_lowest_rank_stay_and_keep_the_order_of_the_run():
         "    1  pass",
         "    3  pass",
     ]
-    assert len(report_rows(found, rows=None)) == 8
+    assert len(report_rows(found, rows=None)) == 9
 
 
 def test_prints_stand_above_the_report_and_take_none_of_its_rows():

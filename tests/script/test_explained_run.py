@@ -98,3 +98,15 @@ def test_run_without_a_message_has_no_diagram() -> None:
 def test_json_has_the_steps_of_the_explanation() -> None:
     report = json.loads(run("--json").splitlines()[-1])
     assert (report["why"], report["steps"]) == (json.loads(msgspec.json.encode(why().steps)), 52)
+
+
+@pytest.mark.parametrize(("columns", "lines"), [(50, 16), (140, 50)])
+def test_report_has_the_size_of_the_terminal(
+    columns: int, lines: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("COLUMNS", str(columns))
+    monkeypatch.setenv("LINES", str(lines))
+    rows = run().strip().splitlines()
+    assert len(rows) < lines
+    assert max(len(row) for row in rows if "kvlab run" not in row) <= columns
+    assert (why().headline in rows) == (columns == 140)

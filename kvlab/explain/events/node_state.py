@@ -32,8 +32,6 @@ class Moment(NamedTuple):
 
 
 class NodeState:
-    """A move costs as much as the changes on its way, so a step is fast in a run of any length."""
-
     def __init__(self, record: Record) -> None:
         self._record = record
         # A node's call to itself runs inside the caller's step, so the steps of the changes aren't sorted.
@@ -93,15 +91,15 @@ class NodeState:
         return stops
 
     def _move_to(self, count: int) -> None:
-        changes = self._record.changes
-        forward = [(change, change.new) for change in changes[self._applied : count]]
-        backward = [(change, change.old) for change in reversed(changes[count : self._applied])]
-        for change, value in forward or backward:
+        """Going back begins at the start, so a row that was deleted gets its old place in the dict."""
+        if count < self._applied:
+            self._variables, self._applied = {node: {} for node in self._variables}, 0
+        for change in self._record.changes[self._applied : count]:
             variables = self._variables[change.step.node]
-            if value is MISSING:
+            if change.new is MISSING:
                 variables.pop(change.variable, None)
             elif change.variable != CLOCK:
-                variables[change.variable] = value
+                variables[change.variable] = change.new
         self._applied = count
 
 

@@ -33,8 +33,6 @@ class Place(NamedTuple):
     moment: Moment
     execution: Execution | None
     """The statement that has just run. None: an event that runs no line, such as a kill."""
-    text: str = ""
-    """The sentence of an event."""
 
     def shifted(self, by: int) -> Place:
         """Return a place right before or after this one between two steps."""
@@ -95,10 +93,10 @@ class RunIndex:
         self.suspects = [*dict.fromkeys(filter(None, (self._find(*pair) for pair in shown)))]
         """The report's lines, the most telling one first."""
 
-    def after(self, execution: Execution, text: str = "") -> Place:
+    def after(self, execution: Execution) -> Place:
         moment = self._state.moment_after(execution)
         begun = execution.index + 1 if execution.end_index is None else execution.end_index
-        return Place(Order(begun, moment.position.order.step, 0, -execution.index), moment, execution, text)
+        return Place(Order(begun, moment.position.order.step, 0, -execution.index), moment, execution)
 
     def before(self, execution: Execution) -> Place:
         """Return the place at which a statement has begun, and has had no effect yet."""
@@ -112,11 +110,11 @@ class RunIndex:
         order = Order(bisect_left(self._latest_step, step.index), step.index, -1, 0)
         return Place(order, moment._replace(position=position), None)
 
-    def at(self, position: Position, text: str = "") -> Place:
+    def at(self, position: Position) -> Place:
         """Return a place between two steps."""
         step = position.order.step
         order = Order(bisect_right(self._latest_step, step), step, position.events + 1, 0)
-        return Place(order, self._state.moment_at(position), None, text)
+        return Place(order, self._state.moment_at(position), None)
 
     def _find(self, line: ShownLine, call: ShownCall) -> Execution | None:
         """The report's record has followed fewer steps, so the same execution has another index there."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shutil
 from collections.abc import Sequence
 
 from kvlab.explain.counterexample import Counterexample
@@ -9,17 +10,25 @@ from kvlab.explain.text.call_rows import call_rows
 from kvlab.explain.text.event_rows import event_rows, story_rows
 from kvlab.explain.text.rows import BLANK, COLUMNS, Role, Row, wrapped_to
 from kvlab.text.cells import columns_of
-from kvlab.text.wrapping import with_command
+from kvlab.text.wrapping import WIDTH_MAX, with_command
 from kvlab.world.print_capture import Prints
 
-ROWS = 23
-"""On a screen with 24 rows, the shell's prompt takes the last one."""
+ROWS = 40
+"""The most rows of a report that goes to no terminal."""
+COLUMNS_MIN, ROWS_MIN = 30, 12
+"""A smaller terminal has to scroll."""
 PRINTS_SHOWN = 20
 CODE_ROWS_WANTED = 10
 """A story gets denser to leave so many rows for the code, or half of them."""
 HEADLINE_ROWS, SENTENCE_ROWS = 4, 2
 """The most rows for the headline, and for any other sentence."""
 TO_PLAY, TO_SEE_MORE = "Step through this run:", "To see more, add --all."
+
+
+def report_size() -> tuple[int, int]:
+    """Return the columns and rows that COLUMNS and LINES give, or the terminal. Its prompt takes a row."""
+    columns, lines = shutil.get_terminal_size((COLUMNS, ROWS + 1))
+    return max(columns, COLUMNS_MIN), max(lines - 1, ROWS_MIN)
 
 
 def report_text(found: Counterexample, columns: int, rows: int | None, command: str, title: str = "") -> str:
@@ -56,7 +65,7 @@ def report_rows(
 def opening_rows(found: Counterexample, columns: int, *, is_whole: bool = False) -> list[Row]:
     def sentence(text: str, rows: int, role: Role = Role.PLAIN) -> list[Row]:
         most = None if is_whole else max(rows, rows * COLUMNS // columns)
-        return [Row(line, role) for line in wrapped_to(text, columns, most)]
+        return [Row(line, role) for line in wrapped_to(text, min(columns, WIDTH_MAX), most)]
 
     rule = f"Rule: {found.rule}" if found.rule else found.check and f"Check: {found.check}"
     top = sentence(found.headline, HEADLINE_ROWS, Role.HEADLINE) + sentence(rule, SENTENCE_ROWS)
@@ -67,7 +76,9 @@ def opening_rows(found: Counterexample, columns: int, *, is_whole: bool = False)
 
 def timeline_rows(found: Counterexample, columns: int, rows: int | None) -> list[Row]:
     """Return the story, and then the calls that still fit."""
-    story = [*map(Row, wrapped_to(found.story, columns, None if rows is None else SENTENCE_ROWS))]
+    story = [
+        *map(Row, wrapped_to(found.story, min(columns, WIDTH_MAX), None if rows is None else SENTENCE_ROWS))
+    ]
     if rows is None:
         story += event_rows(found.events, columns)
     else:

@@ -31,6 +31,7 @@ from kvlab.design.examples import EXAMPLES as EXAMPLE_DESIGNS
 from kvlab.errors import listed
 from kvlab.explain import excerpt
 from kvlab.explain.analysis import line_ranking
+from kvlab.explain.events import fault_events, selection
 from kvlab.explain.recording import record, value_snapshots
 from kvlab.explain.text import report, words
 from kvlab.explain.text.rows import COLUMNS
@@ -394,9 +395,15 @@ def report_limits() -> Iterator[str]:
     yield limits_table(
         (
             "size of a report, without prints",
-            f"{COLUMNS} columns, {report.ROWS} rows",
-            "some lines and events are left out. `--all` shows them",
+            f"your terminal, or else {COLUMNS} columns and {report.ROWS} rows",
+            "lines of code are left out, and last of all events. `--all` shows them",
         ),
+        (
+            "requests for the key in a story, besides those of the headline",
+            str(selection.REQUESTS_MAX),
+            "earlier ones are counted",
+        ),
+        ("faults in a story", str(fault_events.FAULTS_MAX), "earlier ones are counted"),
         ("lines of your code, with `--all`", str(line_ranking.LINES_MAX), "other lines are left out"),
         ("notes", str(excerpt.NOTES_MAX), "other notes are left out"),
         ("printed lines", str(report.PRINTS_SHOWN), "you see the last ones, and how many there were"),
