@@ -38,8 +38,8 @@ from kvlab.explain.text.report import report_size
 from kvlab.lab.progress.reader_progress import Reader
 from kvlab.text.wrapping import WIDTH_MAX, short_path, width, with_command, wrapped
 
-REPORT_ROWS = 22
-"""A report gives up rows to keep the prints in view, but keeps so many."""
+REPORT_ROWS = 27
+"""A report gives up rows to keep the prints in view, but keeps so many, with the keys below it."""
 
 
 class Progress(msgspec.Struct, frozen=True):
@@ -116,7 +116,7 @@ class Progress(msgspec.Struct, frozen=True):
             return lines
         room = rows - len([*self._end(columns)]) - 1  # the cursor has the last row
         prints = rows_of_prints(self.verdict, columns)
-        for_prints = max(0, min(prints, room - REPORT_ROWS))
+        for_prints = max(0, min(prints, rows - REPORT_ROWS))
         lines = list(self._screen(file, whole, True, columns, room - for_prints))
         if prints and self.verdict.first and not shows_task(self.verdict):
             # The screen scrolls. With one height before and after the trace, the verdict stays in its row.

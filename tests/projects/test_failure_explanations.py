@@ -73,7 +73,7 @@ def test_slow_answer_is_explained_though_no_line_fails(tmp_path: Path) -> None:
     slow += f"\n    wait_ms = {exercise('too-big').project.answer_ms + 5}\n"
     found = first(graded(tmp_path, slow, "answers"))
     assert_violation(found, like(TooSlow, request="put"))
-    assert found.counterexample.events[-1].text.count(" after ") == 1
+    assert "hears ok" in found.counterexample.events[-1].text
 
 
 @pytest.mark.parametrize("check", [SCRIPTED, RANDOM])
