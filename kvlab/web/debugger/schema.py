@@ -16,8 +16,6 @@ class MarkedLine(msgspec.Struct, frozen=True, kw_only=True):
     last_line: int
     step: int | None = None
     """None for a constant at the top of the file."""
-    call: str = ""
-    """Such as "put on n2"."""
 
 
 class Method(msgspec.Struct, frozen=True):

@@ -71,9 +71,8 @@ class DebugSession:
 
     def _marks(self) -> Iterator[MarkedLine]:
         for one in self._run.marked:
-            statement, call = one.statement, f"{one.call.function.name} on {one.node}"
             yield MarkedLine(
-                line=statement.line, last_line=statement.last_line, step=self._step_after[one], call=call
+                line=one.statement.line, last_line=one.statement.last_line, step=self._step_after[one]
             )
         found = self.recording.found
         for line in (line for call in (found.calls if found else ()) for line in call.lines):

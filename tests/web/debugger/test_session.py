@@ -26,7 +26,7 @@ def test_slider_begins_at_the_first_marked_line_and_each_mark_leads_to_its_value
     assert run.view["frame"]["step"] == run.view["marked"][0]["step"]
     for mark in run.view["marked"]:
         frame = run.frame(mark["step"])
-        assert (frame["line"], mark["call"].split()[-1]) == (mark["line"], frame["node"])
+        assert frame["line"] == mark["line"]
 
 
 def test_each_step_has_at_most_eight_values_and_first_those_of_its_line_and_its_arguments():

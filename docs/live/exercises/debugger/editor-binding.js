@@ -3,6 +3,7 @@
 import { element } from "../../game/elements.js";
 import { button } from "../button.js";
 import { mark } from "../editor.js";
+import { methodAt } from "./annotations.js";
 import { EditorOverlay } from "./editor-overlay.js";
 
 const WITHDRAWN = "You've changed the code, so its marks and values are gone.";
@@ -107,11 +108,12 @@ export class EditorBinding {
 
   showJumps() {
     const { marked } = this.view;
-    const calls = [...new Set(marked.map(({ call }) => call))].map((call) => {
-      const lines = marked.filter((one) => one.call === call).sort((a, b) => a.line - b.line);
-      return element("span", "kv-jumps-call", call, ...lines.map((one) => this.drawJump(one)));
+    const nameOf = ({ line }) => methodAt(this.view, line)?.name;
+    const methods = [...new Set(marked.map(nameOf))].map((name) => {
+      const lines = marked.filter((one) => nameOf(one) === name).sort((a, b) => a.line - b.line);
+      return element("span", "kv-jumps-method", name, ...lines.map((one) => this.drawJump(one)));
     });
-    this.jumps.replaceChildren(element("span", "", "Led to the failure:"), ...calls);
+    this.jumps.replaceChildren(element("span", "", "Led to the failure:"), ...methods);
     this.jumps.hidden = !marked.length;
     this.pressCurrentJump();
   }
