@@ -364,6 +364,27 @@ async def a_task_group_waits_for_all_or_cancels_the_rest(say):
 
 
 @program
+async def a_cancel_reaches_the_tasks_that_a_group_waits_for(say):
+    async def parent():
+        async with asyncio.TaskGroup() as group:
+            group.create_task(forever(say))
+
+    task = asyncio.create_task(parent())
+    await after(3, None)
+    task.cancel()
+    say(await outcome(task))
+
+
+@program
+async def a_task_group_lets_an_exit_pass(say):
+    try:
+        async with asyncio.TaskGroup():
+            raise SystemExit(3)
+    except SystemExit as error:
+        say(error.code)
+
+
+@program
 async def a_task_group_takes_tasks_only_while_it_runs(say):
     def add():
         say(raised(group.create_task, work := after(0, None)))

@@ -45,3 +45,20 @@ def test_a_breakpoint_stops_a_cluster_and_only_a_real_loop_is_endless(tmp_path):
         assert (shown["me"], shown["store"]) == ("'n1'", "{'cart': 'milk'}")
         ide.ask("continue", threadId=ide.thread)
         assert "1 passed" in ide.output()
+
+
+CHECK = """from kvlab.course.as_test import check
+try:
+    check("mydb-1", "finds_a_cart", __file__)
+except BaseException as failure:
+    print(failure)
+"""
+
+
+def test_a_failed_check_shows_its_lines_and_leaves_the_debugger_working(tmp_path):
+    (tmp_path / "mydb_1.py").write_text(DESIGN.replace("self.store.get(key)", "'eggs'"))
+    (script := tmp_path / "work.py").write_text(CHECK)
+    with debugging(script, [5], "work.py") as ide:
+        assert ide.next_stop() == ("<module>", 5)
+        ide.ask("continue", threadId=ide.thread)
+        assert "return 'eggs'" in ide.output()
