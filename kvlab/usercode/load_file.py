@@ -11,6 +11,7 @@ import traceback
 from collections import Counter
 from collections.abc import Callable, Mapping
 from functools import lru_cache
+from importlib.machinery import ModuleSpec, SourceFileLoader
 from pathlib import Path
 from stat import S_ISREG
 from types import CodeType, ModuleType
@@ -134,7 +135,8 @@ def execute(
     except SyntaxError as error:
         raise PieceError(path, error.lineno or 0, _no_python(error)) from None
     module = ModuleType(name)
-    vars(module).update(__file__=str(path), __source__=text)
+    spec = ModuleSpec(name, SourceFileLoader(name, str(path)))  # or Python 3.15 warns at each traceback
+    vars(module).update(__file__=str(path), __source__=text, __spec__=spec)
     if builtins is not None:
         vars(module)["__builtins__"] = with_own_logging(builtins)
     before = sys.modules.get(name)

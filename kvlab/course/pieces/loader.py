@@ -285,6 +285,7 @@ class Copies:
             spec: Any = importlib.import_module(name).__spec__  # msgspec looks up annotations in the original
             copy = self._modules[name] = ModuleType(name)
             vars(copy).update(__file__=spec.origin, __package__=spec.parent, __builtins__=self.builtins)
+            copy.__spec__ = spec  # or Python 3.15 warns at each traceback
             exec(spec.loader.get_code(name), vars(copy))
             self._ours[name] = SimpleNamespace(**vars(copy))
             vars(copy).update(self._puts.get(name, {}))
