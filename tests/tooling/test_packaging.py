@@ -243,6 +243,11 @@ def test_commands_in_a_guide_exist(page: Path) -> None:
     assert [name for tool, name in sorted(named) if name not in commands[tool]] == []
 
 
+def test_tests_that_the_makefile_names_exist() -> None:
+    named = re.findall(r"\btests/[\w/*.]+", (ROOT / "Makefile").read_text(encoding="utf-8"))
+    assert [pattern for pattern in named if not any(ROOT.glob(pattern))] == []
+
+
 def test_files_in_the_readme_exist() -> None:
     text = (ROOT / "README.md").read_text(encoding="utf-8")
     linked = [link for link in re.findall(r"\]\(([^)#]+)\)", text) if "://" not in link]
