@@ -20,7 +20,7 @@ from kvlab.explain.pipeline import Recorded, explained, name_clients, record_of,
 from kvlab.explain.recording.record import FOR_A_REPORT, Effort
 from kvlab.explain.recording.replay import Replay
 from kvlab.explain.violation import Violation
-from kvlab.script.commands import Say, StartCluster
+from kvlab.script.commands import StartCluster
 from kvlab.script.parse import Scenario, parse
 from kvlab.text.textfile import read_text
 from kvlab.trace import events
@@ -44,8 +44,6 @@ class RecordedRun(NamedTuple):
     result: Result
     found: Counterexample | None = None
     """None unless it fails."""
-    story: str = ""
-    """What the check was trying, if the scenario has no `say` that tells it."""
     is_a_check: bool = False
 
 
@@ -89,10 +87,9 @@ def run_of_counterexample(
             return RecordedRun(Findings(replay), Result.ANOTHER_WAY)
     else:
         raise UserError(f"{CANT_SHOW}: {recorded.reason}")
-    is_told = any(isinstance(command, Say) for command in scenario.commands)
     findings = Findings(replay, starter)
     name_clients(found.violation, findings)
-    return RecordedRun(findings, Result.FAILS, found, "" if is_told else found.story)
+    return RecordedRun(findings, Result.FAILS, found)
 
 
 def run_of_scenario(scenario: Scenario, file: Path, *, effort: Effort) -> RecordedRun:

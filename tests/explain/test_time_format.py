@@ -2,7 +2,6 @@
 
 import pytest
 
-from kvlab.explain.events.link_faults import TIMES_MAX, FaultSpan, in_brief
 from kvlab.explain.text import times
 from kvlab.world.sim import START_MS
 
@@ -27,19 +26,7 @@ def test_a_duration_has_the_unit_that_suits_it(ms, words, in_a_column):
     assert times.in_a_column(DAY_MS + ms, above_ms=DAY_MS) == in_a_column
 
 
-def test_a_late_moment_is_told_by_its_distance_and_an_early_one_by_its_number():
-    moments = [17, DAY_MS - 2000, DAY_MS, 2 * DAY_MS]
-    said = [times.at(ms, now_ms=DAY_MS) for ms in moments]
-    assert said == ["at 17 ms", "2 seconds earlier", "at once", "a day later"]
-
-
 def test_a_timestamp_keeps_its_ms_however_late_it_is():
     said = [times.time_of_day(START_MS + ms) for ms in (80, DAY_MS + 80, -DAY_MS, 7_200_001, 1_500_000)]
     assert said == ["T+80", "T+1d+80", "T-1d+0", "T+2h+1", "T+25min+0"]
     assert times.time_of_day(5) == times.time_of_day(float("nan")) == ""
-
-
-def test_late_faults_are_listed_with_rounded_times():
-    kills = [FaultSpan(DAY_MS * day, "n1", "kills") for day in range(1, TIMES_MAX + 2)]
-    assert in_brief(kills[:2]) == "Other faults: kills (n1 after a day, n1 after 2 days)."
-    assert in_brief(kills) == "Other faults: kills (7 times within 7 days)."

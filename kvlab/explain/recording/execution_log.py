@@ -188,11 +188,12 @@ class ExecutionLog:
                 if after is not None and after is not before:
                     execution.assigned[name] = after.copy.value
         ends_a_loop = statement.kind is StatementKind.FOR and execution.enters is False
-        if has_worked and not ends_a_loop:
-            for name in statement.binds:
+        for name in () if ends_a_loop else statement.binds:
+            if has_worked:  # otherwise, only a new value shows that it has come so far
                 call.locals.pop(name, None)
-                if local := self._look(call, name, variables.get(name, MISSING), execution):
-                    execution.assigned[name] = local.copy.value
+            local = self._look(call, name, variables.get(name, MISSING), execution)
+            if local is not None and local.by is execution:
+                execution.assigned[name] = local.copy.value
         self._look_at_aliases(execution, variables)
 
     def _look_at_aliases(self, execution: Execution, variables: Mapping[str, Any]) -> None:

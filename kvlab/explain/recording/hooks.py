@@ -8,7 +8,7 @@ from __future__ import annotations
 import sys
 import types
 from collections import defaultdict, deque
-from collections.abc import Callable, Coroutine, Iterable, Iterator, Sequence
+from collections.abc import Callable, Coroutine, Iterator, Sequence
 from contextlib import AbstractContextManager, nullcontext
 from functools import partial
 from typing import Any, cast
@@ -22,7 +22,6 @@ from kvlab.design.disk.serialize import text_of
 from kvlab.design.node_host import AsStage, NodeHost
 from kvlab.design.rpc import NO_REPLY, Calls, Invoke, Invoked, Method
 from kvlab.design.tasks import Tasks
-from kvlab.errors import PeerRefused
 from kvlab.explain.no_steps import SHARED
 from kvlab.explain.recording.change_detection import GIVEN
 from kvlab.explain.recording.record import Record
@@ -32,7 +31,6 @@ from kvlab.explain.recording.steps import (
     LOG,
     CallMessage,
     Effect,
-    EndedCall,
     Execution,
     NodeStep,
     StepKind,
@@ -65,8 +63,6 @@ class RecordedTasks(Tasks):
         (kind, cause), self._next = self._next, (StepKind.CALLED, None)
         is_of_asyncio = kind is StepKind.CALLED and cause is None
         origin = self.host.record.execution if is_of_asyncio else None
-        if origin is not None and (step := self.host.record.step) is not None:
-            step.spawns = True
         return super().run(self._in_steps(work, kind, cause, origin), caller)
 
     @types.coroutine
@@ -106,8 +102,6 @@ class RecordedTasks(Tasks):
     def spawn(self, function: Callable[..., Any], args: Sequence[object]) -> None:
         super().spawn(function, args)
         record, cause = self.host.record, None
-        if record.step is not None:
-            record.step.spawns = True
         if record.step is not None and record.stack():
             cause = Effect(record.step, len(record.step.inputs), record.stack(), by=record.execution)
         self._spawned_by[getattr(function, "__name__", "")].append(cause)
@@ -144,17 +138,17 @@ class RecordedCalls(Calls):
         try:
             return await super().one(*arguments)
         finally:
-            self._note_end(number, results=None, has_enough=False)
+            self._note_end(number, results=None)
 
-    async def many(self, nodes: Iterable[str], need: int | None, *arguments: Any) -> Any:
+    async def many(self, *arguments: Any) -> Any:
         number, results = len(self.host.record.messages), None
         try:
-            results = await super().many(nodes, need, *arguments)
+            results = await super().many(*arguments)
         finally:
-            self._note_end(number, results, has_enough=results is not None and need is not None)
+            self._note_end(number, results)
         return results
 
-    def _note_end(self, number: int, results: dict[str, Any] | None, has_enough: bool) -> None:
+    def _note_end(self, number: int, results: dict[str, Any] | None) -> None:
         """Note the end of the call with this number. Without `results`, all of its answers count."""
         record, step = self.host.record, self.host.record.step
         if step is None or step.node != self.host.me or self.host.dead or number >= len(record.messages):
@@ -163,8 +157,8 @@ class RecordedCalls(Calls):
         answers = question.answers
         used = [answers[node] for node in (answers if results is None else results) if node in answers]
         errors = [answer for answer in answers.values() if answer.is_error]
-        silent = [node for node in question.asked if node not in answers and node not in question.refused_by]
-        step.calls.append(EndedCall(question, used, errors, [] if has_enough else silent))
+        step.calls.append(question)
+        step.heard += used
         step.inputs += used
         if question.by is not None:
             question.by.heard += dict.fromkeys([*used, *errors])
@@ -179,11 +173,7 @@ class RecordedCalls(Calls):
         if (question := self._noted(request)) is None:
             return await super()._ask(request, limit_ms, peer)
         question.asked.append(peer)
-        try:
-            reply = await super()._ask(request, limit_ms, peer)
-        except PeerRefused:
-            question.refused_by.append(peer)
-            raise
+        reply = await super()._ask(request, limit_ms, peer)
         if answer := self._noted(reply):
             question.answers[peer] = answer
         return reply

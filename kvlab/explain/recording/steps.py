@@ -84,7 +84,6 @@ class NodeStep:
     """The steps of the same call, before and after an await."""
     waits: bool = False
     """It has ended at an await."""
-    spawns: bool = False
     assigns_a_row: bool = False
     """Of `store` or `disk`. If the row had that value already, it's not among the `changes`."""
     last_index: int = 0
@@ -96,18 +95,16 @@ class NodeStep:
     """The last lines that have read each variable."""
     first_read: dict[Assignment, Stack] = field(default_factory=dict)
     """The lines that have read each change among the inputs."""
-    calls: list[EndedCall] = field(default_factory=list)
+    calls: list[CallMessage] = field(default_factory=list)
+    """Each `call`, `each` or `majority` after which it goes on."""
+    heard: list[CallMessage] = field(default_factory=list)
+    """The answers that it gets from those."""
     changes: list[Assignment] = field(default_factory=list)
     sent: list[CallMessage] = field(default_factory=list)
 
     @property
     def is_start(self) -> bool:
         return self.kind in (StepKind.FIRST_START, StepKind.RESTART)
-
-    @property
-    def heard(self) -> list[CallMessage]:
-        """The answers that it has waited for."""
-        return [answer for call in self.calls for answer in call.used]
 
     def with_later(self) -> Iterator[NodeStep]:
         """Yield this step, and the later ones of the same call."""
@@ -166,24 +163,10 @@ class CallMessage(Effect):
     question: CallMessage | None = None
     is_error: bool = False
     asked: list[str] = field(default_factory=list)
-    refused_by: list[str] = field(default_factory=list)
-    """The nodes whose host has answered in place of the method, such as after a crash."""
     answers: dict[str, CallMessage] = field(default_factory=dict)
     handled_by: list[NodeStep] = field(default_factory=list)
     """The first step of each call that it has begun."""
     latest_step: dict[str, NodeStep] = field(default_factory=dict)
-
-
-class EndedCall(NamedTuple):
-    """A `call`, `each` or `majority`, at the moment in which the caller goes on."""
-
-    question: CallMessage
-    used: list[CallMessage]
-    """The answers that the caller gets."""
-    errors: list[CallMessage]
-    """The exceptions that have come back. `each` doesn't pass them on."""
-    silent: list[str]
-    """The nodes for whose answer it has waited in vain."""
 
 
 @dataclass(eq=False)

@@ -225,13 +225,6 @@ def changed_part(old: Any, new: Any) -> tuple[list[object], Any, Any]:
         old, new = before.get(keys[0], MISSING), after.get(keys[0], MISSING)
 
 
-def entry_for(peer: str, value: object) -> object:
-    """Return what a dict has under this name, or the name itself if a set has it. Otherwise MISSING."""
-    if isinstance(value, dict):
-        return value.get(peer, MISSING)
-    return peer if isinstance(value, set | frozenset) and peer in value else MISSING
-
-
 def contains(value: object, text: str | None) -> bool:
     """Return whether a copy contains this string. False doesn't prove its absence: see value_search.py."""
     return text is not None and any(type(leaf) is str and leaf == text for leaf in leaves(value))

@@ -33,15 +33,6 @@ def _rounded(count: float) -> str:
     return f"{round(count, 1):g}" if count < 10 else f"{count:.0f}"
 
 
-def at(ms: float, now_ms: float) -> str:
-    """Say when something happens, in a sentence about `now_ms`: "at 17 ms", or "a day later"."""
-    if ms < COUNTED_UNTIL_MS:
-        return f"at {ms:.0f} ms"
-    if round(ms - now_ms) == 0:
-        return "at once"
-    return f"{spoken(abs(ms - now_ms))} {'later' if ms > now_ms else 'earlier'}"
-
-
 def until(end_ms: float, now_ms: float) -> str:
     """Say how long something lasts that begins at `now_ms`: ", until 196 ms", or " for a day"."""
     if round(end_ms) == round(now_ms):

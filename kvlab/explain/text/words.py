@@ -1,37 +1,35 @@
-"""Put values, operations and steps into words."""
+"""Write the copy of a value (recording/value_snapshots.py) as Python would: in short, in full, or to paste.
+
+Invariant: `...` stands wherever a part is left out. Only the members of a set change their order.
+"""
 
 from __future__ import annotations
 
 import ast
 import math
 import sys
-from collections import defaultdict, deque
+from collections import deque
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
-from itertools import groupby, pairwise
+from itertools import pairwise
 from typing import Any
 
 from kvlab.design.disk.serialize import text_of
 from kvlab.errors import listed
-from kvlab.explain.recording.steps import LABEL, LOG, Assignment, Call, CallMessage, NodeStep, Stack, Variable
+from kvlab.explain.recording.steps import Call, Variable
 from kvlab.explain.recording.value_snapshots import (
     MISSING,
     UNSEEN,
     Foreign,
     ObjectCopy,
     SubclassCopy,
-    contains,
     leaves,
-    smaller,
 )
-from kvlab.explain.text.times import spoken, time_of_day
+from kvlab.explain.text.times import time_of_day
 from kvlab.text.cells import without_controls
 
-LATE_MS = 50
-"""Say how old a message is, if it's at least this old."""
-
-ROOM, MORE_ROOM = 36, 44
-"""Characters for a value, and for the one that a sentence is about."""
+ROOM = 36
+"""Characters for a value."""
 SIBLINGS_MAX = 3
 """How many siblings a sentence names."""
 LEVELS_MAX = 6
@@ -47,8 +45,6 @@ NUMBER_ROOM_MIN = 24
 PRUNED_ROOM = 3
 """How many times its room a dict may take, once it has only the entries that matter."""
 GAP = "..."
-
-# -- values --------------------------------------------------------------------------------------
 
 
 def short(value: Any, room: int = ROOM, about: frozenset[str] = frozenset()) -> str:
@@ -105,11 +101,6 @@ def arguments(values: tuple[Any, ...], room: int) -> str:
 def fits(value: Any, room: int) -> bool:
     """Return whether `short` leaves nothing out for lack of room."""
     return short(value, room) == short(value, sys.maxsize)
-
-
-def look_the_same(one: Any, other: Any) -> bool:
-    """Return whether no text of ours could show a difference between two copies."""
-    return short(one, sys.maxsize) == short(other, sys.maxsize)
 
 
 def hides_a_difference(values: Iterable[Any]) -> bool:
@@ -247,100 +238,3 @@ def _natural_order(member: Any) -> tuple[str, Any]:
     if isinstance(member, int | float):
         return "number", member
     return ("string", member) if isinstance(member, str) else ("", full_text(member))
-
-
-# -- steps ---------------------------------------------------------------------------------------
-
-
-def cited(stack: Stack) -> list[int]:
-    """Return the line that ran, and the line of the method that has called it."""
-    return list(dict.fromkeys([*stack[-1:], *stack[:1]]))
-
-
-def where(stack: Stack) -> str:
-    """Return " (line 85, from line 39)", or "" if we don't know the line."""
-    return f" ({', from '.join(f'line {line}' for line in cited(stack))})" if stack else ""
-
-
-def is_late(step: NodeStep) -> bool:
-    """Return whether an old message begins this step."""
-    return step.trigger is not None and step.earlier is None and step.ms - step.trigger.step.ms >= LATE_MS
-
-
-def occasion(
-    step: NodeStep, *, with_arguments: bool = False, room: int = MORE_ROOM, inputs_seen: int | None = None
-) -> str:
-    """Say what has begun this step: "gets keep from n1 and ". The sentence goes on with what the step does.
-
-    A node's answer to itself comes in the middle of a step. So only the first `inputs_seen` inputs count.
-    """
-    inputs = set(step.inputs[:inputs_seen])
-    if heard := [answer for answer in step.heard if answer in inputs]:
-        nodes = sorted({answer.step.node for answer in heard if answer.method == heard[-1].method})
-        return f"hears {listed(nodes)} answer {heard[-1].method}, and "
-    if step.earlier or not (message := step.trigger):
-        return ""
-    call = message.method + (arguments(message.data, room) if with_arguments else "")
-    if message.step.node == step.node:
-        return f"runs {call} and "
-    again = " again" if step.is_repeat else ""
-    age = f" (sent {spoken(step.ms - message.step.ms)} ago)" if is_late(step) else ""
-    return f"gets {call} from {message.step.node}{again}{age} and "
-
-
-def answers(heard: Iterable[CallMessage]) -> str:
-    """Say who has answered what: "'milk' from n1 and n2, and None from n3"."""
-    nodes_by_text = defaultdict(list)
-    for answer in sorted(heard, key=lambda answer: answer.step.node):
-        nodes_by_text[short(answer.data)].append(answer.step.node)
-    return ", and ".join(f"{text} from {listed(nodes)}" for text, nodes in nodes_by_text.items())
-
-
-def deeds(changes: Sequence[Assignment], value: str | None) -> str:
-    """Say what has changed, and by which lines. Of many entries, name the one with this value."""
-    by_line = groupby(changes, key=lambda change: change.stack)
-    return ", then ".join(
-        listed(_deed(change, value) for change in of_the_line) + where(stack)
-        for stack, of_the_line in by_line
-    )
-
-
-def was_and_is(change: Assignment) -> str:
-    """Two long values can differ only in the part that we leave out."""
-    old, new = _differing(change.old, change.new), _differing(change.new, change.old)
-    return "has changed" if old == new else f"was {old}, and is now {new}"
-
-
-def _deed(change: Assignment, value: str | None) -> str:
-    name, old, new = name_of(change.variable), change.old, change.new
-    if change.variable == LABEL:
-        return f"shows {short(new)}" if new else f"no longer shows {short(old)}"
-    if change.variable == LOG and isinstance(old, list) and UNSEEN not in (*old, *new):
-        if new[: len(old)] == old:
-            return f"adds {_entries(new[len(old) :], value)} to {name}"
-        if dropped := [entry for entry in old if entry not in new]:
-            added = [entry for entry in new if entry not in old]
-            instead = f" for {_entries(added, value)}" if added else ""
-            return f"drops {_entries(dropped, value)} from {name}{instead}"
-    if new is MISSING:
-        last = change.before.new if change.before else old  # `old` is from before the whole step
-        return f"deletes {name}, which was {short(last)}"
-    old_matters = smaller(new, old) or new is None or change.variable.place == "store"
-    old_matters |= change.variable.place == "self" and contains(old, value) and not contains(new, value)
-    if old is not MISSING and old_matters and short(old) != short(new):
-        return f"changes {name} from {short(old)} to {short(new)}"
-    return f"sets {name} = {_differing(new, old, MORE_ROOM)}"
-
-
-def _differing(value: object, other: object, room: int = ROOM) -> str:
-    """Write a value. Of a dict that has no room, keep the entries in which it differs from the other one."""
-    if isinstance(value, dict) and isinstance(other, dict):
-        entries = {key: part for key, part in value.items() if other.get(key, MISSING) != part}
-        if 0 < len(entries) < len(value) and not fits(value, room):
-            return short({UNSEEN: UNSEEN} | entries, room)
-    return short(value, room)
-
-
-def _entries(entries: Sequence[object], value: str | None) -> str:
-    named = next((entry for entry in entries if contains(entry, value)), entries[-1])
-    return short(named) + (f" and {len(entries) - 1} more" if len(entries) > 1 else "")

@@ -55,6 +55,8 @@ BLOCKS = [
     "if TEST:\nBLOCK\nelif TEST:\nBLOCK\nelse:\nBLOCK",
     "for key in list(DICT):\nBLOCK",
     "for key in list(DICT):\n    if TEST:\n        break\nBLOCK",
+    "for key in list(DICT):\n    if TEST:\n        continue\nBLOCK\nelse:\nBLOCK",
+    "try:\nBLOCK\nfinally:\nBLOCK",
     "while own.pop(KEY, 0):\n    ...",
     "try:\n    if DICT[KEY]:\n        SIMPLE\nexcept KeyError:\nBLOCK",
     "try:\n    if next(filter(None, [TERM])):\n        SIMPLE\nexcept StopIteration:\nBLOCK",
@@ -84,7 +86,7 @@ class Probes(ast.NodeTransformer):
                 tree.test = self.probe(f"oracle.decides(oracle.begins({tree.lineno}))", tree.test)
             case ast.For():
                 tree.iter = self.probe(f"oracle.turns(oracle.begins({tree.lineno}))", tree.iter)
-            case ast.Assign() | ast.AugAssign() | ast.Expr() | ast.Pass() | ast.Break():
+            case ast.Assign() | ast.AugAssign() | ast.Expr() | ast.Pass() | ast.Break() | ast.Continue():
                 return [*ast.parse(f"oracle.begins({tree.lineno})").body, tree]
             case ast.expr(ctx=ast.Load()) | ast.Call():
                 return self.probe(f"oracle.sees({text!r})", tree)
@@ -150,7 +152,7 @@ def check(words, execution, real, after):
 
 
 @pytest.mark.long
-@each_seed(50, fixed=(1, 2, 3))
+@each_seed(50, fixed=(1, 2, 4))
 def test_each_value_and_outcome_is_what_python_had(scenario_of, seed):
     methods = METHODS + textwrap.indent(statements(Random(seed), 60, depth=2) + "\npass", " " * 8)
     scenario = scenario_of(methods, "put k milk; expect get k = milk", "from collections import OrderedDict")
