@@ -115,6 +115,8 @@ class SideEffects:
                     mentions.writes.add(Write(name))
                 case ast.Attribute(ctx=ast.Store() | ast.Del()) | ast.Subscript(ctx=ast.Store() | ast.Del()):
                     note(part, removes=isinstance(part.ctx, ast.Del))
+                case ast.Attribute(owner, name) if hasattr(dict, name) and ast.unparse(owner) != "self":
+                    pass  # `clock.get` isn't the node's `get`
                 case ast.Name(id=name) | ast.Attribute(attr=name) if name in self._functions:
                     (mentions.calls if part in called else mentions.passes).add(name)
         return mentions

@@ -226,7 +226,7 @@ def changed_part(old: Any, new: Any) -> tuple[list[object], Any, Any]:
 
 
 def contains(value: object, text: str | None) -> bool:
-    """Return whether a copy contains this string. False doesn't prove its absence: see value_search.py."""
+    """Return whether a copy contains this string. False doesn't prove its absence from the original."""
     return text is not None and any(type(leaf) is str and leaf == text for leaf in leaves(value))
 
 

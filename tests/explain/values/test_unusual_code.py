@@ -8,6 +8,7 @@ from kvlab.course.exercise_interface import exercise
 from kvlab.course.projects.run_checks import run_checks
 from kvlab.debugger.recorded_run import FOR_THE_DEBUGGER, Result, run_of_scenario
 from kvlab.explain.analysis.anomalies import loop_over_a_set
+from kvlab.explain.analysis.side_effects import SideEffects
 from kvlab.explain.counterexample import NoteKind
 from kvlab.explain.pipeline import replay_of
 from kvlab.explain.recording import record
@@ -80,6 +81,13 @@ def test_the_lines_after_a_record_is_full_cost_no_work(scenario_of, monkeypatch,
     monkeypatch.setattr(record, "WORK_MAX", 2000)
     methods = FORGETS.replace("LINE", f"for number in range(1000):\n            {body}")
     assert replay_of(scenario_of(methods, FAILS)).record.log.left_out
+
+
+@pytest.mark.parametrize(("call", "writes"), [("clock.get(1)", False), ("self.get(1)", True)])
+def test_the_get_of_a_dict_is_not_that_of_the_node(scenario_of, call, writes):
+    methods = FORGETS.replace("LINE", "self.last = key").replace("2 * number", call)
+    effects = SideEffects(replay_of(scenario_of(methods, FAILS)).record.log)
+    assert bool(effects.of_methods(frozenset({"double"}))) == writes
 
 
 def test_a_form_feed_is_shown_but_ends_no_block(tmp_path):

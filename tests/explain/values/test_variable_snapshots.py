@@ -9,7 +9,7 @@ import pytest
 from kvlab.design.disk.serialize import MODULE
 from kvlab.explain.recording.steps import Assignment, Variable
 from kvlab.explain.recording.value_snapshots import MISSING, PARTS_MAX, contains, copied, copy_of, smaller
-from kvlab.explain.text.words import arguments, as_python, short
+from kvlab.explain.text.words import arguments, as_python, name_of, short
 from kvlab.world.sim import START_MS
 
 
@@ -125,6 +125,11 @@ def test_a_value_that_no_call_would_make_again_has_no_python():
     assert (
         as_python(copied([Role.LEADER, float("-inf"), 2**2000])) == f"[Role.LEADER, float('-inf'), {2**2000}]"
     )
+
+
+def test_a_row_is_named_as_in_the_code():
+    names = [name_of(Variable("disk", key)) for key in ("k", ("k",), ("hint", "k"))]
+    assert names == ["disk['k']", "disk[('k',)]", "disk['hint', 'k']"]
 
 
 def test_single_argument_has_no_comma():
