@@ -99,5 +99,5 @@ def locals_after(current: Execution) -> Mapping[str, object]:
     for execution in current.call.executions[: current.place + 1]:
         for name, local in execution.used.items():
             values[name] = local.copy.value
-        values |= execution.assigned
+        values |= execution.assigned | execution.aliased
     return values

@@ -190,6 +190,11 @@ def test_true_over_a_one_is_a_change(debug):
     assert "self.writes['none'] = False (line 9)" in session.variables("n2")["Changed while line 9 ran"]
 
 
+def test_two_names_of_one_list_change_together(debug):
+    session = debug({"found = None": "one = two = []\n        one.append(1)\n        found = None"})
+    assert {"one = [1]", "two = [1]"} <= {*session.variables("n1")["Variables of get"]}
+
+
 def test_variable_has_the_value_that_the_current_line_gave_it(debug):
     assert debug().call("get").variables("n1")["Variables of get"] == ("key = 'cart'", "found = None")
 

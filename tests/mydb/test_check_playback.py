@@ -34,6 +34,9 @@ def test_bad_day_fails_on_the_file_before_and_ends_well_on_ours(chapter):
     assert (views[-1].outcome, views[-1].debugging.verdict) == ("win", "Your code survives this day.")
     assert not any(map(wrong_replies, views))
     assert any(view.debugging.frame.line for view in views)
+    told = "\n".join(view.debugging.frame.said for view in views)
+    for line in check.scenario.splitlines():
+        assert not line.startswith("say ") or line.removeprefix("say ").strip('"') in told
 
 
 @pytest.mark.long

@@ -74,7 +74,9 @@ def test_first_screen_of_a_late_chapter_has_the_situation_its_faults_and_eight_v
         expect(part).to_be_in_viewport()
     for top in 0, 10_000:
         page.locator(".kv-sequence-rows").evaluate("(rows, top) => rows.scrollTo(0, top)", top)
-        expect(page.locator(".kv-sequence-row.kv-is-fault").last).to_be_in_viewport(ratio=0.9)
+        expect(page.locator(".kv-sequence-row.kv-is-fault", has_text="killed").last).to_be_in_viewport(
+            ratio=0.9
+        )
 
 
 def test_first_screen_has_few_words_the_picture_and_the_marked_line_with_its_values(page):
@@ -84,7 +86,7 @@ def test_first_screen_has_few_words_the_picture_and_the_marked_line_with_its_val
     assert len(above.split()) <= WORDS_MAX
     assert {*map(str, marked_lines(page))} == {*page.locator(".kv-jumps [data-line]").all_inner_texts()}
     for part in (
-        values(page).first,
+        page.locator(".kv-current-line"),
         page.locator(".kv-sequence-row[aria-current]"),
         page.get_by_role("slider"),
     ):
@@ -95,8 +97,7 @@ def test_first_screen_has_few_words_the_picture_and_the_marked_line_with_its_val
 
 def test_slider_diagram_and_method_lead_to_their_lines_by_keyboard(page):
     slider, variables = page.get_by_role("slider"), page.locator(".kv-variables")
-    go_to(page, "writes 'milk'")
-    slider.focus()
+    slider.press("Home")
     expect(said(page)).to_contain_text(f"at line {line_of('def put')}. Ann writes")
     assert "value = " in slider.get_attribute("aria-valuetext")
     expect(page.locator(".kv-sequence-copy").first).to_have_text("no copy")
@@ -151,8 +152,9 @@ def test_values_stay_out_of_the_clipboard_and_leave_the_editor_with_an_edit(page
 def test_values_stand_behind_a_line_with_tabs(opened):
     page = fail(opened, text=WRONG.replace("    ", "\t"))
     go_to(page, "gets", "reply")
+    expect(page.locator(".ace_line", has_text="return value")).to_be_in_viewport()
     code = page.locator(".ace_line", has_text="return value").locator("span").last.bounding_box()
-    value = values(page).filter(has_text=re.compile(r"^'\w+'\s*$")).first.bounding_box()
+    value = max((one.bounding_box() for one in values(page).all()), key=lambda box: box["y"])
     assert (value["x"] > code["x"] + code["width"], abs(value["y"] - code["y"]) < 5) == (True, True)
 
 

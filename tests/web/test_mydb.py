@@ -50,6 +50,7 @@ def test_failure_names_its_check_before_a_more_basic_rule(worker):
     check, rule = run["context"]
     assert (check[:6], "restart" in check, rule[:5]) == ("Check:", True, "Rule:")
     assert "restart" in run["situation"]
+    assert run["situation"] not in [row["label"] for row in run["diagram"]["rows"]]
 
 
 def test_failure_is_drawn_from_the_record_of_its_check(worker, monkeypatch):

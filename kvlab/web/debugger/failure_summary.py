@@ -28,4 +28,4 @@ def _context_of(found: Counterexample) -> tuple[str, ...]:
     rule = found.rule and f"Rule: {found.rule}"
     check = found.check and found.check != found.rule and f"Check: {found.check}"
     sentences = (rule, check) if found.is_random else (check, rule)
-    return tuple(filter(None, sentences))
+    return tuple(sentence for sentence in sentences if sentence)

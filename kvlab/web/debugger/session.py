@@ -39,8 +39,10 @@ class DebugSession:
         """Choose the rows and the stops. The reader may have `entered` a call that would have none."""
         lines = entered.executions[:1] if entered else []
         run = self._run.events(lines)
-        self._rows, self._lacks_lines = run.events, run.lacks_lines
-        self._stops = stops_of(self._run.index, run.stops, run.steps, [*self._run.marked, *lines])
+        on_top = [event for event in run.events if event.label == self.summary.situation]
+        self._rows, self._lacks_lines = [one for one in run.events if one not in on_top], run.lacks_lines
+        stops = run.stops - {event.stop for event in on_top} | {row.stop for row in self._rows}
+        self._stops = stops_of(self._run.index, stops, run.steps, [*self._run.marked, *lines])
         self._step_of = {stop: step for step, stop in enumerate(self._stops)}
         ends = [*enumerate(self._stops)][::-1]
         self._step_after = {stop.place.execution: step for step, stop in ends if stop.phase is Phase.END}

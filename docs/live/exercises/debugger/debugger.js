@@ -133,10 +133,7 @@ export class Debugger {
     const { situation = "", headline, context, notes, isLong = hasManyWords(view) } = view;
     const others = context.map((text) => sentence("p", "kv-run-context", text));
     const isFull = isLong || areManyWords(situation, headline, context[0]);
-    const above = [
-      ...others.splice(0, isFull ? 0 : 1),
-      ...notes.map((note) => this.drawNote(note)),
-    ];
+    const above = [...others.splice(0, isFull ? 0 : 1), ...notes.map((note) => this.drawNote(note))];
     this.$(".kv-run-situation").replaceChildren(...sentence("p", "", situation).childNodes);
     this.$(".kv-run-headline").replaceChildren(...sentence("p", "", headline).childNodes);
     this.$(".kv-run-headline").classList.toggle("kv-is-long", isLong);

@@ -25,7 +25,7 @@ export class EditorOverlay {
     this.view = view;
     this.draw(annotations);
     const current = annotations.find(({ isCurrent }) => isCurrent) ?? view.marked[0];
-    if (current) this.reveal(current);
+    if (current) this.reveal(current, { always: true });
   }
 
   /** Draw a run again, while the reader is typing. */
@@ -95,13 +95,13 @@ export class EditorOverlay {
     return this.editor.container.clientHeight;
   }
 
-  /** Scroll only if the statement's method isn't in view. Of one that is too long, only the statement counts. */
-  reveal(statement) {
+  /** Center the statement's method, unless it's in view. If it's too long, only the statement counts. */
+  reveal(statement, { always = false } = {}) {
     const method = methodAt(this.view, statement.line) ?? statement;
     const part = this.bottomOf(method) - this.topOf(method.line) <= this.height ? method : statement;
     const [top, bottom, scrolled] = [this.topOf(part.line), this.bottomOf(part), this.session.getScrollTop()];
-    if (top < scrolled || bottom > scrolled + this.height)
-      this.session.setScrollTop(Math.max(0, this.topOf(method.line), (top + bottom - this.height) / 2));
+    if (always || top < scrolled || bottom > scrolled + this.height)
+      this.session.setScrollTop(Math.max(0, (top + bottom - this.height) / 2));
   }
 
   /** The line in which the reader types must not jump when the rows above it change. */

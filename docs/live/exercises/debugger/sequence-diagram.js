@@ -11,6 +11,16 @@ const KEYS = { ArrowUp: -1, ArrowLeft: -1, ArrowDown: 1, ArrowRight: 1 };
 
 const heightOf = (rows) => rows.reduce((sum, row) => sum + row.offsetHeight, 0);
 
+/** Return the indexes of the faults: those of messages, then those of servers, and last those that cost a copy. */
+function faultsByWeight(rows) {
+  const troublesAt = (at) => JSON.stringify(rows[at]?.troubles ?? {});
+  const weight = (at) => {
+    if (rows[at].cells.length) return 2;
+    return troublesAt(at) === troublesAt(at - 1) ? 0 : 1;
+  };
+  return [...rows.keys()].filter((at) => rows[at].kind === "fault").sort((a, b) => weight(a) - weight(b));
+}
+
 /** Put a part at a column's line. The stylesheet turns `--kv-at` and `--kv-to` into lengths. */
 function placed(part, column, to = column) {
   part.style.setProperty("--kv-at", column);
@@ -37,7 +47,7 @@ export class SequenceDiagram {
     });
     this.head = element("div", "kv-sequence-head", this.caption, element("span"), ...this.servers);
     this.rows = rows.map((row, at) => this.drawRow(row, rows[at - 1]));
-    this.faults = this.rows.filter((_, at) => rows[at].kind === "fault");
+    this.faults = faultsByWeight(rows).map((at) => this.rows[at]);
     const body = element("div", "kv-sequence-rows", ...this.rows);
     body.addEventListener("click", ({ target }) => {
       const chosen = target.closest("[data-step]");
@@ -101,7 +111,7 @@ export class SequenceDiagram {
     this.showScrolled();
   }
 
-  /** The last faults stay in view while the other rows scroll. */
+  /** The weightiest faults stay in view while the other rows scroll. */
   faultsToPin() {
     const room = this.body.clientHeight * PINNED_SHARE;
     return this.faults.filter((_, at) => heightOf(this.faults.slice(at)) <= room);
