@@ -56,6 +56,11 @@ def test_small_window_keeps_the_current_event_and_the_kill_in_view(tmp_path, wid
         assert sum("n3 is killed" in row for row in rows) == 1
 
 
+def test_server_has_the_label_that_it_shows(tmp_path):
+    session = Session(tmp_path, {"found = None": "found = self.show('leader')"}).event()
+    assert "n1 leader" in drawn(session.view, 40)[0]
+
+
 def test_scrolling_stops_at_both_ends(tmp_path):
     view = Session(tmp_path).view
     whole = drawn(view, 40)

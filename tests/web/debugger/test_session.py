@@ -37,7 +37,8 @@ def test_each_step_has_at_most_eight_values_and_first_those_of_its_line_and_its_
     (frame,) = [frame for frame in frames if frame["line"] == run.line("x11 =")]
     shown = {run.code(one["line"]).split()[0]: one["parts"] for one in frame["values"]}
     assert (shown["async"], shown["x11"][0]) == (["key = 'cart'"], "44")
-    assert not any(one["parts"] for one in frame["values"] if one["is_later"] and not one["is_suspect"])
+    later = [one for frame in frames for one in frame["values"] if one["is_later"]]
+    assert not any(one["parts"] for one in later if not one["is_suspect"])
 
 
 def test_diagram_has_a_server_that_only_the_violation_names(tmp_path):
