@@ -63,6 +63,8 @@ class ShownLine(msgspec.Struct, frozen=True, kw_only=True):
     """When it began."""
     execution: int = -1
     """Its index among the executions of the record. -1 for a constant at the top of the file."""
+    helper: tuple[str, ...] = ()
+    """If its function only computes a result: that call and the result, both as Python."""
     rank: int
 
 
@@ -82,6 +84,8 @@ class ShownCall(msgspec.Struct, frozen=True):
     first_step: int = 0
     """The same for all parts of one call."""
     is_background: bool = False
+    is_extra: bool = False
+    """Only --all shows it."""
 
 
 class NoteKind(StrEnum):

@@ -32,7 +32,7 @@ class Copies(kvlab.Node):
     async def keep(self, key, value):
         self.store[key] = value
 """
-WRONG = COPIES.replace("return value", "return 'eggs'")
+WRONG = COPIES.replace("return value", "return value and 'eggs'")
 COMMAND = [sys.executable, "-m", "kvlab", "check", "--piece", "mine.py"]
 SHARES = "always-open --only shares"
 
@@ -67,7 +67,7 @@ def test_debugger_shows_the_usual_report_and_stops_in_its_call() -> None:
     ms, node, key = re.findall(r"(\d+) ms .* asks (n\d): get\('(.*)'\)", report)[-1]
     assert start.startswith(report)
     assert f"Stopped on {node} at {ms} ms" in start
-    assert start.endswith("-> return 'eggs'\n")
+    assert start.endswith("-> return value and 'eggs'\n")
     assert answer == f"{(node, key)}\n"
     assert "isn't noted in your progress" in end
 
@@ -119,7 +119,7 @@ def test_step_over_an_await_stays_in_its_call(command: str) -> None:
 def test_debugger_goes_on_from_breakpoints_to_the_line_of_the_report() -> None:
     stops = debug(with_breakpoint(WRONG, "value = self.store.get"), *["c"] * 20)
     assert "at your breakpoint()" in stops[0]
-    assert stops[-2].endswith("-> return 'eggs'\n")
+    assert stops[-2].endswith("-> return value and 'eggs'\n")
 
 
 def test_breakpoint_stops_in_checks_that_pass_and_an_expression_may_take_many_steps() -> None:

@@ -41,7 +41,8 @@ def at_the_end(scenario, node):
 def shown(found):
     """Return the lines that have room in a report, by their code."""
     text = "\n".join(row.text for row in report_rows(found))
-    return {line.code[0]: line for call in found.calls for line in call.lines if line.code[0] in text}
+    calls = [call for call in found.calls if not call.is_extra]
+    return {line.code[0]: line for call in calls for line in call.lines if line.code[0] in text}
 
 
 def values(line):

@@ -43,7 +43,7 @@ def test_a_wrong_read_leads_into_the_helper_that_chose_its_value(found_in):
     assert values(shown(found)["return min(answers.values())"])[""].endswith("'milk')")
     ranks = {line.code[0]: line.rank for call in found.calls for line in call.lines}
     assert ranks["return min(answers.values())"] < ranks.get("unrelated = len(self.nodes) * 2", 99)
-    assert found.first_line.function == "get"
+    assert found.first_line.function == "newest"
     assert any("n3 is cut off" in event.text for event in found.events)
     assert found.calls[-1].method == "get"  # the wrong answer comes last
 
@@ -200,7 +200,8 @@ def test_a_wrong_belief_leads_to_the_marked_method_and_to_the_entry_of_that_peer
     )
     assert found.violation == v.WrongBelief(node="n1", peer="n2", believes_alive=False)
     wanted = {"": "False", "self.uptime()": "100.0", "self.heard[node]": "10.0", "DEAD": "2"}
-    assert (values(found.first_line), found.first_line.needs) == (wanted, 4)
+    answer = shown(found)["return self.uptime() - self.heard[node] < DEAD"]
+    assert (values(answer), answer.needs) == (wanted, 4)
     assert (
         values(shown(found)["self.heard[self.peers[delay // 20]] = self.uptime()"])["self.heard['n2']"]
         == "10.0"
@@ -263,13 +264,13 @@ def test_the_line_in_which_the_missing_value_gets_lost_ranks_high(found_in):
     padding = "".join(
         f"        if len(copies) > {number}:\n            return None\n" for number in range(5, 9)
     )
-    getting = f"copies = self.disk[key]\n        first = copies[0]\n{padding}        return first"
+    getting = f"copies = self.disk[key]\n        copies = copies[0]\n{padding}        return copies"
     methods = PLAIN.replace("self.store[key] = value", "self.disk.setdefault(key, []).append(value)")
     found = found_in(
         methods.replace("return self.store.get(key)", getting),
         "put k milk via n1; put k eggs via n1; expect get k via n1 = eggs",
     )
-    assert shown(found)["first = copies[0]"].rank <= 2
+    assert shown(found)["copies = copies[0]"].rank <= 2
 
 
 def test_a_coroutine_that_is_awaited_later_gets_no_note(found_in):

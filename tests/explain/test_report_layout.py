@@ -90,7 +90,7 @@ def test_values_stand_next_to_their_line_if_those_that_it_needs_fit_there():
             rank=1,
         ),
     )
-    assert texts(report_rows(replace(found, check="The rule."), 72)) == [
+    assert texts(report_rows(replace(found, check="The rule."), 72, 7)) == [
         "Wrong.",
         "Check: The rule.",
         "",
@@ -100,26 +100,6 @@ def test_values_stand_next_to_their_line_if_those_that_it_needs_fit_there():
         f"         -> True, with a = 1, answers = {'x' * 29}...",
     ]
     assert "".join(texts(report_rows(found, 40))).count("x") == 40
-
-
-def test_tasks_of_one_background_turn_share_a_heading_and_two_requests_dont():
-    def headings(gap_ms, is_background):
-        calls = tuple(
-            ShownCall(
-                step * gap_ms,
-                step,
-                "n1",
-                "run",
-                "same",
-                (ShownLine(number=1, code=("pass",), rank=step),),
-                step,
-                is_background,
-            )
-            for step in (1, 2)
-        )
-        return sum(row.endswith("same") for row in texts(report_rows(replace(with_lines(), calls=calls))))
-
-    assert [headings(5, True), headings(500, True), headings(5, False)] == [1, 2, 2]
 
 
 def test_a_time_that_isnt_shown_doesnt_indent_the_others():

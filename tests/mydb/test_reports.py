@@ -4,8 +4,10 @@ import pytest
 from msgspec.structs import replace
 
 from kvlab.course.counterexample_text import counterexample_lines
+from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.mydb.task import task
-from kvlab.course.projects.run_checks import run_checks
+from kvlab.course.projects.check_parts import Part
+from kvlab.course.projects.run_checks import PartRunner, run_checks
 from kvlab.course.verdict import CheckOutcome, PieceVerdict
 from kvlab.course.verdict_text import verdict_lines
 from kvlab.explain import violation as v
@@ -78,7 +80,7 @@ def test_in_a_list_of_failures_the_check_stands_above_its_prints(tmp_path):
 @pytest.mark.parametrize("rows", [12, ROWS])
 def test_a_fault_stays_in_a_report_that_has_no_room_for_all_lines(rows, tmp_path):
     check = checked(3, "waits_for_the_owner", {"": SWALLOWS_ERRORS}, tmp_path)
-    assert any(row.endswith(" is dead.") for row, _ in counterexample_lines(check, 80, rows))
+    assert any(" is killed." in row for row, _ in counterexample_lines(check, 80, rows))
 
 
 def test_a_list_of_failures_names_the_check_that_has_found_a_broken_promise(tmp_path):
@@ -126,16 +128,18 @@ def test_a_copy_that_stays_leads_to_the_line_that_deleted_its_key_elsewhere(slip
     assert ranks_in(check)[slip] == 0
 
 
+def test_a_value_that_was_written_twice_leads_to_the_write_that_the_node_has_missed(tmp_path):
+    of, slip = task(9), "repr(self.store[key])"
+    (piece := tmp_path / of.piece).write_text(solution_text(9, 2).replace("repr(siblings)", slip))
+    milestone = of.milestone("repairs_an_equal_value")
+    check = PartRunner(of, piece, 1, of.starter_text).explained(Part(milestone.check, milestone.name, ""))
+    (keep,) = (one for one in check.failure.counterexample.calls if one.method == "keep" and not one.is_extra)
+    assert "{('n1', 2): 'milk'}" in keep.text
+    assert any(slip in row for row in report(check))
+
+
 def ranks_in(check):
     return {line.code[0]: line.rank for call in check.failure.counterexample.calls for line in call.lines}
-
-
-def test_a_write_that_returns_its_old_context_leads_to_that_return(tmp_path):
-    edits = {
-        "context = joined(context or": "new = joined(context or",
-        "{dot: value}, context": "{dot: value}, new",
-    }
-    assert ranks_in(checked(6, "replaces_what_was_seen", edits, tmp_path))["return context"] < 5
 
 
 def test_a_server_that_doesnt_exist_is_blamed_on_the_return_that_names_it(tmp_path):

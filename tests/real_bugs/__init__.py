@@ -35,14 +35,19 @@ class WrongAct(NamedTuple):
     line: int
 
 
-def wrong_acts(wrong: Path, scenario: Scenario):
-    """Run the scenario. Return each time that a line of the bug did harm, and the clients' operations."""
-    conditions = {
+def faulty_lines(wrong: Path) -> dict[int, str]:
+    """Return the number of each line of the bug, with the condition under which it does harm."""
+    return {
         number: condition
         for number, line in enumerate(wrong.read_text(encoding="utf-8").splitlines(), 1)
         for beginning, condition in WRONG_ACTS[wrong.stem].items()
         if line.strip().startswith(beginning)
     }
+
+
+def wrong_acts(wrong: Path, scenario: Scenario):
+    """Run the scenario. Return each time that a line of the bug did harm, and the run's report."""
+    conditions = faulty_lines(wrong)
     world, nodes, acts = SimWorld(config_of(scenario)), {}, []
 
     def trace(frame, event, _):
@@ -66,6 +71,6 @@ def wrong_acts(wrong: Path, scenario: Scenario):
     tracer = sys.gettrace()
     sys.settrace(trace)
     try:
-        return acts, world.run(main()).history
+        return acts, world.run(main())
     finally:
         sys.settrace(tracer)

@@ -10,13 +10,13 @@ from collections.abc import Iterator
 
 from kvlab.explain.recording.execution_log import ExecutionLog
 from kvlab.explain.recording.source_index import Function, SourceStatement, walk
-from kvlab.explain.recording.steps import CallEnd, Execution
+from kvlab.explain.recording.steps import CallEnd
 
 _WITHOUT_EFFECT = ("sorted", "reversed", "max", "min", "list", "set", "dict", "tuple")
 
 
-def dead_stores(log: ExecutionLog) -> dict[SourceStatement, Execution]:
-    """Return the last execution of each statement whose result is never used, or that ignores an argument."""
+def dead_stores(log: ExecutionLog) -> list[SourceStatement]:
+    """Return the statements whose result this run never uses, or that ignore an argument."""
     parts = walk(part for statement in log.source.statements for part in statement.parts)
     attributes = {
         part.attr for part in parts if isinstance(part, ast.Attribute) and type(part.ctx) is ast.Load
@@ -39,8 +39,8 @@ def dead_stores(log: ExecutionLog) -> dict[SourceStatement, Execution]:
                 return isinstance(value, ast.Compare | ast.BinOp | ast.Subscript | ast.Attribute | ast.Name)
         return False
 
-    last = {one.statement: one for one in log.executions if one.call.end is CallEnd.RETURNED}
-    return {statement: execution for statement, execution in last.items() if is_dead(statement)}
+    ran = dict.fromkeys(one.statement for one in log.executions if one.call.end is CallEnd.RETURNED)
+    return [*filter(is_dead, ran)]
 
 
 def _overwriting_an_argument(function: Function) -> Iterator[SourceStatement]:

@@ -39,8 +39,9 @@ class Dependence(NamedTuple):
 
 
 class Slicer:
-    def __init__(self, record: Record, subject: Subject) -> None:
-        self._subject = subject
+    def __init__(self, record: Record, subject: Subject, trusted: set[Function]) -> None:
+        """The slice doesn't enter the `trusted` functions."""
+        self._subject, self._trusted = subject, trusted
         self._potential = PotentialDependence(record, subject)
         self._requests = [call for call in record.log.calls if call.serves_a_client]
         self._followed_calls: dict[Function, list[Call]] = defaultdict(list)
@@ -59,6 +60,8 @@ class Slicer:
         ahead: list[tuple[float, int]] = []
 
         def reach(execution: Execution, distance: float) -> None:
+            if execution.call.function in self._trusted:
+                return
             known[execution.index] = execution
             heapq.heappush(ahead, (distance, -execution.index))  # of two that are as near, the later one
 
@@ -94,7 +97,7 @@ class Slicer:
         for callee in execution.callees[-HISTORY_MAX:]:
             yield from (Dependence(last, RESULT) for last in self._followed(callee).executions[-1:])
         yield from (Dependence(answer.by, RESULT) for answer in execution.heard if answer.by)
-        if (decider := decider_of(execution)) is not None:
+        if (decider := _decider_of(execution)) is not None:
             yield Dependence(decider, CONTROL)
 
     def _followed(self, call: Call) -> Call:
@@ -135,7 +138,7 @@ class Slicer:
 
     def _changes_read(self, execution: Execution, latest: Assignment) -> list[Assignment]:
         """Of a dict, also one inside an object, return the last change of each entry that this is about."""
-        if latest.variable.place != "self" or type(latest.new) not in (dict, ObjectCopy):
+        if latest.variable.place != "self" or not isinstance(latest.new, dict | ObjectCopy):
             return [latest]
         own = [local.copy.value for local in execution.used.values() if type(local.copy.value) is str]
         entries = own or [*filter(None, (self._subject.key, self._subject.peer))]
@@ -166,7 +169,7 @@ def _potential(candidates: Iterable[Candidate]) -> Iterator[Dependence]:
     return (Dependence(execution, POTENTIAL + doubt) for execution, doubt in candidates)
 
 
-def decider_of(execution: Execution) -> Execution | None:
+def _decider_of(execution: Execution) -> Execution | None:
     """Return the nearest condition that has let this run, or else the statement that has begun its call."""
     if guards := execution.statement.guards:
         start = max(0, execution.place - HISTORY_MAX)
@@ -178,6 +181,6 @@ def decider_of(execution: Execution) -> Execution | None:
 
 def _changed_entries(change: Assignment) -> set[object]:
     path, old, new = changed_part(change.old, change.new)
-    before = old if type(old) is dict else {}
-    differing = [key for key in new if before.get(key, MISSING) != new[key]] if type(new) is dict else []
+    before = old if isinstance(old, dict) else {}
+    differing = [key for key in new if before.get(key, MISSING) != new[key]] if isinstance(new, dict) else []
     return {*path, *differing}

@@ -1,19 +1,12 @@
-"""What the record of a failure shows. The rules read nothing else.
-
-We walk back from the wrong answer through all that it has read and heard: its *causes*. And we follow the
-`value` that it has missed, or else the one that it has found, to each place where it arrives or is dropped.
-"""
+"""What the record of a failure shows: the operations that contradict each other, and their steps."""
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Iterator, Sequence
-from pathlib import Path
+from collections.abc import Iterator
 from typing import Any, NamedTuple, TypeVar
 
 from kvlab.check.history import Operation
 from kvlab.design.disk.serialize import text_of
-from kvlab.explain.analysis.causes import causes_of, net_changes
 from kvlab.explain.analysis.contradiction import (
     Contradiction,
     contradiction_in,
@@ -21,34 +14,22 @@ from kvlab.explain.analysis.contradiction import (
     node_of,
     value_of,
 )
-from kvlab.explain.analysis.static_analysis import Additions, additions, has_data_elsewhere
-from kvlab.explain.analysis.value_search import Presence, ValueSearch
+from kvlab.explain.analysis.net_changes import net_changes
 from kvlab.explain.recording.replay import MARGIN_MS, Replay
 from kvlab.explain.recording.steps import (
     CLOCK,
     Assignment,
-    CallMessage,
-    Effect,
     NodeStep,
     StepKind,
     StepOrder,
     StepPhase,
     Variable,
 )
-from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, contains, is_stored, leaves
+from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, contains, is_stored
 from kvlab.explain.text.client_names import ClientNames
-from kvlab.script.commands import Inbox
-from kvlab.script.conditions import Sees
-from kvlab.text.textfile import read_text
 from kvlab.trace import events
 
 E = TypeVar("E")
-
-WAITING_MAX = 2
-"""How many waiting methods count as a part of the failure: the last ones."""
-
-ROUTINE_FROM = 20
-"""A table by node that changes so often in the background is routine, such as one of heartbeats."""
 
 _AT_WORK = (StepKind.CALLED, StepKind.BACKGROUND)
 
@@ -68,14 +49,8 @@ class Findings:
     """All times end with the failure: the wrong answer, the crash, or else the end of the run."""
 
     def __init__(self, replay: Replay, starter: str = "") -> None:
-        """`starter` is the text that the design has begun as, if it's a repair."""
-        self.record, self.report, self.crash_text = replay.record, replay.report, replay.crash
+        self.record, self.report = replay.record, replay.report
         self.nodes = [*self.record.watches]
-        design = read_text(Path(self.record.file))
-        self.added, self.has_data_elsewhere = additions(design, starter), has_data_elsewhere(design)
-        self.has_a_starter = bool(starter)
-        inboxes = [command for command in replay.scenario.commands if isinstance(command, Inbox)]
-        self.inbox = {kind for inbox in inboxes for kind in inbox.messages}
 
         # The operations.
         self.crash = next(self.events(events.NodeFault), None)
@@ -101,71 +76,20 @@ class Findings:
             self.record.steps[: self.last_step.last_index + 1] if self.last_step else self.record.steps
         )
         self.end = StepOrder(len(self.steps) - 1, StepPhase.ANSWER if self.last_step else StepPhase.MESSAGE)
-        self.changes_of = {step: net_changes(step) for step in self.steps}
-        self.changes = [change for changes in self.changes_of.values() for change in changes]
-        self.added = self._without_routine(self.added)
+        self.changes = [change for step in self.steps for change in net_changes(step)]
 
         # The value that we follow.
         self.place = Variable("store", text_of(self.key))
         """Where it belongs."""
-        self.replicas = self._replicas()
-        """The nodes that should have it, if the design names them."""
-        self.found = self._found()
-        self.value = value_of(self.missed) or self.found or value_of(self.wrong)
-        self.search = ValueSearch(
-            self.key, self.value or "", [*self.report.history, *self.ops], self.nodes, self.record.file
-        )
+        self.value = value_of(self.missed) or self._found() or value_of(self.wrong)
         self.since_ms = self.missed.start_ms - MARGIN_MS if self.missed and self.missed.value else 0.0
         """Before this time, the same text belongs to another write."""
         self._other_keys = {text_of(op.key) for op in self.report.history if op.key != self.key}
         self.drops = self._drops()
         """The changes by which it disappears from a disk."""
 
-        # The causes, and the faults.
-        self.waiting = self._waiting()
-        """The methods that were called for the wrong operation, and haven't returned."""
-        self.causes = causes_of(self._effects_to_explain())
-        self.distance_of_step: dict[NodeStep, int] = {}
-        self._distance_of_change: dict[tuple[NodeStep, Variable], int] = {}
-        for cause, distance in self.causes.items():
-            self.distance_of_step.setdefault(cause.step, distance)
-            if isinstance(cause, Assignment):
-                self._distance_of_change.setdefault((cause.step, cause.variable), distance)
-        self.kept = self._kept()
-        """The change that has put the wrong answer into an attribute, before the read began."""
-
-    # -- what the rules ask ------------------------------------------------------------------------
-
     def is_followed(self, key: bytes) -> bool:
         return key == self.key or self.follows_all_keys
-
-    def is_cause(self, change: Assignment) -> bool:
-        return (change.step, change.variable) in self._distance_of_change
-
-    def distance(self, change: Assignment) -> int:
-        """Return how many variables lie between this cause and the failure."""
-        return self._distance_of_change.get((change.step, change.variable), 0)
-
-    def is_before_the_end(self, order: StepOrder) -> bool:
-        return order.step < len(self.steps)
-
-    def had_the_value(self, change: Assignment) -> bool:
-        return self._may_have_it(change) and contains(change.old, self.value)
-
-    def has_the_value(self, change: Assignment) -> bool:
-        return self._may_have_it(change) and contains(change.new, self.value)
-
-    def is_repeated(self, value: object, ms: float) -> bool:
-        """Return whether clients have sent this value for the key more than once by this time."""
-        begun = [op for op in self.report.history if op.key == self.key and op.start_ms < ms + MARGIN_MS]
-        return len([op for op in begun if op.value is not None and text_of(op.value) == value]) > 1
-
-    def carries_the_value(self, message: CallMessage) -> bool:
-        """A message that names only other keys is about another write."""
-        if message.step.ms < self.since_ms or not contains(message.data, self.value):
-            return False
-        texts = {leaf for leaf in leaves(message.data) if type(leaf) is str}
-        return self.place.key in texts or self._other_keys.isdisjoint(texts - {self.value})
 
     def state(self, order: StepOrder) -> dict[str, Variables]:
         """Return the variables of all nodes at this place in the run. A dead node has only the saved ones."""
@@ -193,24 +117,6 @@ class Findings:
             elif at <= order and isinstance(event, events.NodeStarting):
                 stops.pop(event.node, None)
         return stops
-
-    def saved(self, order: StepOrder) -> dict[str, Presence]:
-        """Say for each node whether it has saved the value, at this place in the run."""
-        presences = {}
-        for node, variables in self.state(order).items():
-            if self.value is None:
-                presences[node] = Presence.UNKNOWN
-            elif is_stored(self.value, variables.get(self.place)):
-                presences[node] = Presence.YES
-            else:
-                rows = [(variable.key, value) for variable, value in variables.items() if variable.is_saved]
-                presences[node] = self.search.within(rows)
-        return presences
-
-    def is_alive(self, step: NodeStep) -> bool:
-        """Return whether this step's node runs from there to the end."""
-        stops = [at for at, stop in self.record.events if isinstance(stop, Stop) and stop.node == step.node]
-        return not any(StepOrder(step.index) < at <= self.end for at in stops)
 
     def served(self, op: Operation) -> Served | None:
         """Return how its node has answered an operation. None if it hasn't, as far as the record goes.
@@ -242,13 +148,6 @@ class Findings:
         served = op and self.served(op)
         return served.steps if served else []
 
-    def has_the_answer(self, value: object) -> bool:
-        """Return whether what the wrong read has found is in this value. A cache may also have a None."""
-        if isinstance(value, dict) and self.place.key in value:
-            entry = value[self.place.key]
-            return entry is None if self.found is None else contains(entry, self.found)
-        return contains(value, self.found)
-
     def _steps_that_serve(
         self, op: events.OpStarted | events.OpEnded, start: StepOrder, end: StepOrder
     ) -> list[NodeStep]:
@@ -260,28 +159,6 @@ class Findings:
 
     def events(self, kind: type[E]) -> Iterator[tuple[StepOrder, E]]:
         return ((order, event) for order, event in self.record.events if isinstance(event, kind))
-
-    # -- how the fields come about -----------------------------------------------------------------
-
-    def _without_routine(self, added: Additions) -> Additions:
-        """Gossip changes its tables all the time. That they are new is no reason to tell of it."""
-        if isinstance(self.condition, Sees):
-            return Additions()  # explain/rules/failed_assertions.py tells the entries that matter
-        counts = Counter(
-            change.variable
-            for change in self.changes
-            if not change.step.op
-            and isinstance(change.new, dict)
-            and not change.new.keys().isdisjoint(self.nodes)
-        )
-        rare = (name for name in added.attributes if counts[Variable("self", name)] < ROUTINE_FROM)
-        return added._replace(attributes=tuple(rare))
-
-    def _replicas(self) -> Sequence[str]:
-        for _, started in self.events(events.OpStarted):
-            if started.key == self.key:
-                return started.replicas
-        return ()
 
     def _found(self) -> str | None:
         """Of siblings, return one whose write is in the proof, but not as the missed one."""
@@ -298,25 +175,6 @@ class Findings:
             steps = self.steps_of(self.wrong)
         return steps[-1] if steps else None
 
-    def _kept(self) -> Assignment | None:
-        if self.wrong is None or (self.wrong.kind, self.wrong.outcome) != ("get", "ok") or not self.last_step:
-            return None
-        read = [
-            cause
-            for cause, distance in causes_of([self.last_step.end()]).items()
-            if isinstance(cause, Assignment) and distance <= 1 and self.has_the_answer(cause.new)
-        ]
-        if not read or any(cause.variable.is_saved for cause in read):
-            return None
-        node, variable, index = read[0].step.node, read[0].variable, read[0].step.index
-        if index >= self.steps_of(self.wrong)[0].index:
-            return None  # the attribute may only hand a result to the method that waits for it
-        for change in reversed(self.changes):
-            is_there = (change.step.node, change.variable) == (node, variable) and change.step.index <= index
-            if is_there and not self.has_the_answer(change.old):
-                return None if change.step.is_start else change
-        return None
-
     def _may_have_it(self, change: Assignment) -> bool:
         """The same text under another key, or before its write, is another value."""
         variable = change.variable
@@ -327,7 +185,7 @@ class Findings:
         return variable.place != "disk" or variable.key not in self._other_keys
 
     def _drops(self) -> list[Assignment]:
-        """A log may forget an entry once the store has had it. A restart and a rot have their own rules."""
+        """A log may forget an entry once the store has had it. A restart and a rot are no drops."""
         drops = []
         stored_at: dict[str, int] = {}  # the first step at which each node's store had the value
         for change in self.changes:
@@ -336,26 +194,10 @@ class Findings:
                 stored_at.setdefault(step.node, step.index)
             was_applied = variable != self.place and stored_at.get(step.node, step.index) < step.index
             may_drop = variable.is_saved and not was_applied and step.kind in _AT_WORK
-            if may_drop and self.had_the_value(change) and not self.has_the_value(change):
+            had_it = may_drop and self._may_have_it(change) and contains(change.old, self.value)
+            if had_it and not contains(change.new, self.value):
                 drops.append(change)
         return drops
-
-    def _waiting(self) -> list[NodeStep]:
-        if self.wrong is None or self.wrong.outcome == "ok" or self.last_step is None:
-            return []
-        called = [step for step in self.steps if step.op == self.last_step.op and step.trigger and step.waits]
-        waiting = [step for step in called if step.later is None or step.later.index >= len(self.steps)]
-        return [step for step in waiting[-WAITING_MAX:] if self.is_alive(step)]
-
-    def _effects_to_explain(self) -> list[Effect]:
-        """Return the failure itself, each drop, the ok of the missed write, and what still waits."""
-        if self.last_step:
-            failure = [self.last_step.end()]
-        else:  # what each node stores at the end
-            stored = [change for change in self.changes if change.variable == self.place]
-            failure = [*{change.step.node: change for change in stored}.values()]
-        ends = [step.end() for step in (*self.steps_of(self.missed)[-1:], *self.waiting)]
-        return [*failure, *self.drops, *ends]
 
 
 def _is_start_of(op: Operation, started: events.OpStarted) -> bool:

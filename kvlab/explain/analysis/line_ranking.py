@@ -1,48 +1,50 @@
-"""Choose the executions of a slice that a report shows, the most telling first.
+"""Give each execution in and next to a slice a cost. The lower it is, the sooner a report shows the line.
 
-A slice has hundreds of executions, and a report has room for about eight. A statement ranks high if it's near
-the failure, if it computes or decides something, and if it's not in the reader's earlier file.
+A line costs little if it's near the failure, if it computes or changes something, and if it's not in the
+reader's earlier file. The weights are tuned on `python -m bench reports`, so run that after a change.
 """
 
 from __future__ import annotations
 
 import ast
 import math
-from collections import Counter, defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections import defaultdict
+from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
+from kvlab.explain.analysis.call_choice import Costs, block_of
 from kvlab.explain.analysis.dead_stores import dead_stores
-from kvlab.explain.analysis.dynamic_slice import decider_of
+from kvlab.explain.analysis.net_changes import goes_back, net_changes
 from kvlab.explain.analysis.potential_dependence import Subject
+from kvlab.explain.analysis.slicing_criterion import Slice
 from kvlab.explain.recording.execution_log import ExecutionLog
 from kvlab.explain.recording.source_index import SourceIndex, SourceStatement, StatementKind, index_of, walk
-from kvlab.explain.recording.steps import CallEnd, Execution, NodeStep, StepKind
-from kvlab.explain.recording.value_snapshots import contains, leaves
+from kvlab.explain.recording.steps import LABEL, Execution, NodeStep, StepKind
+from kvlab.explain.recording.value_snapshots import MISSING, contains, leaves, smaller
 
-LINES_MAX = 14
-EXECUTIONS_MAX = 12
-"""How many executions of each statement we consider: the nearest ones."""
-CUTOFF = 12.0
-"""The highest cost of a line that is still worth a row."""
-UNCHANGED, OTHER_CALL, OTHER_BLOCK, CONSTANT = 6.0, 0.5, 1.5, 2.0
-"""What adds to the cost of a line, besides its distance."""
-PLUMBING, LOGIC = 5.0, 1.0
-"""The cost of a statement that only hands a value on, and what each operation in it takes off that."""
-SAME_FUNCTION, SAME_BLOCK = 0.3, 0.2
-"""What each line that we have from there already adds."""
+DISTANCE = 0.5
+"""The cost of each unit of distance."""
+NEIGHBORS, NEIGHBOR = 4, 3.0
+"""How many executions before and after one of the slice count too, and their distance from it."""
+NEAR = 3.0
+"""Up to this distance, a line may have decided the failure by itself."""
+UNCHANGED = 8.0
+"""The cost of a line of the earlier file."""
 MOVED, IN_THE_STARTER = 0.5, 0.25
 """The parts of UNCHANGED for a line from another function, and for one that may have been wrong all along."""
 HAS_PASSED = 0.75
 """The part of UNCHANGED for a line of this chapter that was there at the last new milestone."""
-DEAD_STORE, DEAD_STORE_DISTANCE = 3.0, 6.0
-"""What it takes off the cost if a statement throws a value away, and its distance outside of the slice."""
-LOSS = 3.0
-"""What it takes off the cost if the missing value gets lost in an execution, or by its decision."""
-DISTANCE = 0.5
-"""The cost of each unit of distance."""
-ELSEWHERE_IN_THE_CALL = 0.05
-"""Of two turns of a loop, take the one next to the other lines. This counts for each execution in between."""
+PLUMBING = 3.0
+"""The cost of a statement that only hands a value on. Each operation in it takes something off that."""
+LATE_MS = 20
+"""From which age on a message is late."""
+DEAD_STORE = -1.0
+"""The cost of a statement that throws a value away, in place of PLUMBING."""
+RESET, LOSS, NO_EFFECT, CHANGE, ON_THE_NODE, NAMES_THE_NODE = 4.0, 3.0, 1.0, 1.0, 1.0, 0.25
+TOO_EARLY, DELEGATES = -2.0, -2.0
+"""What each sign in `_suspicion` takes off the cost."""
+NEW_ROLE, REFUSAL, LATE_MESSAGE, GOES_BACK, ANSWER = 4.0, 4.0, 4.0, 2.0, 2.0
+"""What each turning point takes off the cost of the lines that lead to it in its block."""
 
 _OPERATIONS = {
     **dict.fromkeys((ast.Compare, ast.BinOp, ast.AugAssign, ast.UnaryOp), 2.0),
@@ -50,15 +52,6 @@ _OPERATIONS = {
     **dict.fromkeys((ast.Call, ast.Subscript), 1.0),
     **dict.fromkeys((ast.Constant, ast.Attribute), 0.5),
 }
-_CHOOSERS = ("min", "max", "sorted", "any", "all")
-_NODE_API = ("send", "call", "each", "majority", "sleep", "until")
-
-
-class Pick(NamedTuple):
-    """A statement, with the execution whose values to show. A constant has the execution that reads it."""
-
-    statement: SourceStatement
-    execution: Execution
 
 
 class Earlier(NamedTuple):
@@ -76,57 +69,111 @@ class Earlier(NamedTuple):
 NO_EARLIER_FILE = Earlier()
 
 
-def ranked(
-    log: ExecutionLog,
-    distances: dict[Execution, float],
-    required: Sequence[Execution],
-    familiarity: Mapping[SourceStatement, float],
-    subject: Subject,
-) -> list[Pick]:
-    """Return the required executions, and then at most one of each other statement."""
-    own_costs = {one: _plainness(one) + UNCHANGED * familiarity[one] for one in log.source.statements}
-    distances = dict(distances)
-    for statement, execution in dead_stores(log).items():
-        if distances and familiarity[statement] < 1:
-            own_costs[statement] = -DEAD_STORE
-            distances.setdefault(execution, DEAD_STORE_DISTANCE)
-    for execution in filter(_returns_the_old_context, distances):
-        own_costs[execution.statement] = 0
-    failing_calls = {one.call.root for one in required}
-    for execution in distances:  # how many answers it waits for may be what the reader forgot to change
-        if execution.sent and execution.call.root in failing_calls:
-            statement = execution.statement
-            own_costs[statement] = min(own_costs[statement], _plainness(statement))
-    executions: dict[SourceStatement, list[Execution]] = defaultdict(list)
-    for execution in distances:
-        executions[execution.statement].append(execution)
-    costs = {
-        execution: own_costs[statement] + DISTANCE * distances[execution] - _loss(execution, subject)
-        for statement, nearest in executions.items()
-        for execution in nearest[:EXECUTIONS_MAX]
-    }
-    removals = (one for one in costs if _removes_from_a_local(one, subject))
-    for condition in costs.keys() & map(decider_of, removals):
-        costs[condition] -= LOSS
-    picks = [*{one.statement: Pick(one.statement, one) for one in required}.values()]
+def costs_of(log: ExecutionLog, sliced: Slice, familiarity: Mapping[SourceStatement, float]) -> Costs:
+    """Leave out the executions that say nothing."""
+    distances = dict(sliced.distances)
+    for one, distance in sliced.distances.items():
+        for other in one.call.executions[max(0, one.place - NEIGHBORS) : one.place + NEIGHBORS + 1]:
+            distances[other] = min(distances.get(other, math.inf), distance + NEIGHBOR)
+    plainness = {statement: _plainness(statement) for statement in log.source.statements}
+    plainness |= {statement: DEAD_STORE for statement in dead_stores(log) if familiarity[statement] < 1}
+    points: dict[NodeStep, list[tuple[int, float]]] = defaultdict(list)
+    for execution, bonus in _turning_points(distances, sliced):
+        points[block_of(execution)].append((execution.index, bonus))
+    senders = _senders(sliced)
+    costs = {}
+    for one, distance in distances.items():
+        age = 0 if one in senders else familiarity[one.statement]
+        cost = plainness[one.statement] + UNCHANGED * age + DISTANCE * distance
+        if cost < math.inf and not _is_an_idle_loop(one, sliced):
+            ahead = (bonus for index, bonus in points[block_of(one)] if one.index <= index)
+            costs[one] = cost - _suspicion(one, sliced.subject) - max(ahead, default=0)
+    return costs
 
-    def options() -> Iterator[tuple[float, Pick]]:
-        taken, context = {pick.statement for pick in picks}, _Context(picks)
-        for execution, cost in costs.items():
-            if execution.statement not in taken:
-                yield cost + context.cost(execution), Pick(execution.statement, execution)
-        if distances:
-            for _, execution in picks:
-                for constant in _constants_in(execution, log.source):
-                    if constant not in taken and familiarity[constant] < 1:
-                        yield CONSTANT + DISTANCE * distances.get(execution, 0), Pick(constant, execution)
 
-    while len(picks) < LINES_MAX:
-        cost, pick = min(options(), key=lambda option: option[0], default=(math.inf, None))
-        if pick is None or cost > CUTOFF:
-            break
-        picks.append(pick)
-    return picks
+def _senders(sliced: Slice) -> set[Execution | None]:
+    """Return what has fetched a wrong answer, or sent a copy too many. The reader may have to change that."""
+    if sliced.failure is not None:
+        request = (one for one in sliced.distances if one.call.root is sliced.failure.call.root)
+        return {one for one in request if one.heard and one.raised is MISSING}
+    subject = sliced.subject
+    near = (one for one, distance in sliced.distances.items() if distance <= NEAR and not subject.holders)
+    return {one.call.root.origin for one in near if subject.key and one.changes and one.node == subject.node}
+
+
+def _is_an_idle_loop(execution: Execution, sliced: Slice) -> bool:
+    """Each loop ends. One without any turn matters only near the failure, or if its call ends with that."""
+    if execution.statement.kind is not StatementKind.FOR or execution.enters is not False:
+        return False
+    if (
+        execution.is_later_turn
+        or execution not in sliced.distances
+        or execution.step.ms < sliced.subject.since_ms
+    ):
+        return True
+    return sliced.distances[execution] > NEAR and execution not in execution.call.executions[-2:]
+
+
+def _suspicion(execution: Execution, subject: Subject) -> float:
+    """Add up the signs that this execution has done the harm."""
+    step = execution.step
+    texts = [local.copy.value for local in execution.used.values() if type(local.copy.value) is str]
+    signs = (
+        (LOSS, any(_loses(execution, value, subject.written) for value in subject.lacking)),
+        (RESET, execution.changes and step.kind is StepKind.RESTART),
+        (NO_EFFECT, _has_no_effect(execution)),
+        (CHANGE, execution.changes),
+        (ON_THE_NODE, execution.node == subject.node),
+        (NAMES_THE_NODE, (subject.peer or subject.node) in texts),
+        (TOO_EARLY, step.ms < subject.since_ms or (step.ms == 0 and not step.op)),
+        (DELEGATES, any(not call.function.is_plain for call in execution.callees)),
+    )
+    return sum(weight for weight, holds in signs if holds)
+
+
+def _turning_points(distances: Costs, sliced: Slice) -> Iterator[tuple[Execution, float]]:
+    """Yield the executions at which protocols tend to go wrong, each with its weight."""
+    if sliced.failure is not None:  # the answer comes from where its request has read the key
+        request = (one for one in distances if one.step.op == sliced.failure.step.op)
+        reads = [one for one in request if any(row.key == sliced.subject.key for row in one.reads)]
+        yield from ((one, ANSWER) for one in (sliced.failure, *reads[:1]))
+    for one, distance in distances.items():
+        if distance == 0 and one.statement.kind is StatementKind.RAISE:
+            yield one, REFUSAL
+    for step in {one.step for one in distances if one.changes}:
+        changes = net_changes(step)
+        # If a new term clears the vote, nothing goes back.
+        advances = any(change.variable.is_saved and smaller(change.old, change.new) for change in changes)
+        is_late = step.trigger and not step.earlier and step.ms - step.trigger.step.ms >= LATE_MS
+        for change in changes:
+            signs = (
+                (NEW_ROLE, change.variable == LABEL and change.new and not (step.is_start or step.op)),
+                (GOES_BACK, change.variable.is_saved and goes_back(change) and not advances),
+                (LATE_MESSAGE, is_late or step.is_repeat),
+            )
+            yield from ((change.by, weight) for weight, holds in signs if holds and change.by)
+
+
+def _loses(execution: Execution, value: str, written: frozenset[str]) -> bool:
+    """Return whether it takes this value out of a variable, or gets it and chooses another written one."""
+    pairs = [(change.old, change.new) for change in execution.changes]
+    results = [execution.call.result] if execution.statement.kind is StatementKind.RETURN else []
+    if execution.assigned and execution.statement.kind is StatementKind.SIMPLE:
+        results += execution.assigned.values()
+        earlier = execution.call.executions[max(0, execution.place - NEIGHBORS) : execution.place]
+        before = {name: old for one in earlier for name, old in one.assigned.items()}
+        before |= {name: local.copy.value for name, local in execution.used.items()}
+        pairs += [(before.get(name), new) for name, new in execution.assigned.items()]
+    if any(type(leaf) is str and leaf in written for leaf in leaves(results)):
+        pairs.append(([local.copy.value for local in execution.used.values()], results))
+    return any(contains(old, value) and not contains(new, value) for old, new in pairs)
+
+
+def _has_no_effect(execution: Execution) -> bool:
+    match execution.statement.parts:
+        case [ast.Assign(targets=[ast.Subscript()])]:
+            return not (execution.changes or execution.assigned)
+    return False
 
 
 def familiarity_of(source: SourceIndex, earlier: Earlier) -> dict[SourceStatement, float]:
@@ -156,94 +203,10 @@ def _compared(source: SourceIndex, text: str, has_the_bug: bool) -> dict[SourceS
     return {statement: familiarity(statement) for statement in source.statements}
 
 
-def block_of(execution: Execution) -> NodeStep:
-    """Return the first step of the request, the message, or the turn of a background loop."""
-    root, step = execution.call.root.step, execution.step
-    if root.kind is not StepKind.BACKGROUND:
-        return root
-    while step.earlier is not None and step.calls:  # it has waited for an answer, and not for a timer
-        step = step.earlier
-    return step
-
-
-class _Context:
-    """What the lines that we have picked so far mean for the next one."""
-
-    def __init__(self, picks: Sequence[Pick]) -> None:
-        self._executions = [execution for statement, execution in picks if statement.function]
-        self._blocks = Counter(map(block_of, self._executions))
-        self._functions = Counter(execution.call.function for execution in self._executions)
-
-    def cost(self, execution: Execution) -> float:
-        """Lines are easier to follow if they are of one call, and each block costs a row. But a report with
-        only one function would hide all others."""
-        block = block_of(execution)
-        crowding = SAME_FUNCTION * self._functions[execution.call.function] + SAME_BLOCK * self._blocks[block]
-        gaps = [
-            abs(execution.place - other.place) for other in self._executions if other.call is execution.call
-        ]
-        if gaps:
-            return crowding + min(OTHER_CALL, ELSEWHERE_IN_THE_CALL * min(gaps))
-        return crowding + (OTHER_CALL if self._blocks[block] else OTHER_BLOCK)
-
-
-def _loss(execution: Execution, subject: Subject) -> float:
-    """Return LOSS if a lacking value, or else the key, goes into this execution and doesn't come out."""
-    if not subject.lacking:  # then a copy may be left over, which this line should have removed too
-        return LOSS if subject.key and any(one.removes(subject.key) for one in execution.changes) else 0
-    if _keeps_the_old_value(execution, subject) or _removes_from_a_local(execution, subject):
-        return LOSS
-    outputs = [*execution.assigned.values(), *(change.new for change in execution.changes)]
-    if execution.statement.kind is StatementKind.RETURN:
-        outputs.append(execution.call.result)
-    kept = {leaf for leaf in leaves(outputs) if type(leaf) is str}
-    is_a_choice = execution.statement.kind is not StatementKind.FOR and not kept.isdisjoint(subject.written)
-    if kept.issuperset(subject.lacking) or not (is_a_choice or execution.changes):
-        return 0
-    inputs = [change.old for change in execution.changes]
-    inputs += [local.copy.value for local in execution.used.values()] if is_a_choice else []
-    return LOSS if any(contains(inputs, value) for value in subject.lacking if value not in kept) else 0
-
-
-def _keeps_the_old_value(execution: Execution, subject: Subject) -> bool:
-    """Return whether it gets a lacking value, looks at saved data without that value, and does nothing."""
-    has_an_effect = execution.changes or execution.assigned or execution.sent
-    if has_an_effect or execution.statement.kind is not StatementKind.SIMPLE:
-        return False
-    saved = [change.new for variable, change in execution.reads.items() if change and variable.is_saved]
-    given = [local.copy.value for local in execution.used.values()]
-    return bool(saved) and any(contains(given, one) and not contains(saved, one) for one in subject.lacking)
-
-
-def _removes_from_a_local(execution: Execution, subject: Subject) -> bool:
-    """Return whether a local variable has a lacking value before it, and not after it."""
-    return execution.statement.kind is StatementKind.SIMPLE and any(
-        contains(execution.used[name].copy.value, one) and not contains(after, one)
-        for name, after in execution.assigned.items()
-        if name in execution.used
-        for one in subject.lacking
-    )
-
-
-def _returns_the_old_context(execution: Execution) -> bool:
-    """Return whether it ends a write, and hands the client nothing but the context that it came with."""
-    call = execution.call
-    is_the_end = execution is call.executions[-1] and call.end is CallEnd.RETURNED
-    if not (is_the_end and call.serves_a_client and call.function.name == "put"):
-        return False
-    return any(call.result in (None, context) for context in [*call.arguments.values()][2:])
-
-
-def _constants_in(execution: Execution, source: SourceIndex) -> Iterator[SourceStatement]:
-    """Yield the statements at the top of the file whose numbers this execution uses."""
-    for name, local in execution.used.items():
-        is_global = local.by is None and name not in execution.call.arguments
-        if name in source.constants and is_global and type(local.copy.value) in (int, float):
-            yield source.constants[name]
-
-
 def _plainness(statement: SourceStatement) -> float:
     """The more a statement computes or decides, the more can be wrong in it."""
+    if statement.kind is StatementKind.WITH:
+        return math.inf
     parts = [*walk(statement.parts)]
     match statement.parts:
         case [ast.Compare(comparators=[ast.Constant(None) | ast.Attribute(attr="me")])]:
@@ -251,12 +214,10 @@ def _plainness(statement: SourceStatement) -> float:
         case [ast.Constant()] | [ast.Expr(ast.Call(ast.Name("print")))]:  # `while True` decides nothing
             return math.inf
     operations = sum(_OPERATIONS.get(type(part), 0) for part in parts)
-    operations += 2 * sum(isinstance(part, ast.Name) and part.id in _CHOOSERS for part in parts)
-    operations += 2 * sum(isinstance(part, ast.Attribute) and part.attr in _NODE_API for part in parts)
     operations += sum(max(0, len(part.args) - 1) for part in parts if isinstance(part, ast.Call)) / 2
     operations += sum(isinstance(part, ast.Subscript) and type(part.ctx) is not ast.Load for part in parts)
     operations += 2 if statement.kind in (StatementKind.CONDITION, StatementKind.FOR) else 0
-    return max(0, PLUMBING - LOGIC * operations)
+    return max(0, PLUMBING - operations)
 
 
 def _function_name(statement: SourceStatement) -> str:

@@ -22,7 +22,7 @@ from kvlab.explain.recording.value_snapshots import MISSING
 
 EXECUTIONS_SEARCHED = 400
 """How many executions of one statement we look at, from the last one backward."""
-OTHER_KEY, OTHER_NODE, LATER_TURN, BEFORE_THE_WRITE = 4, 3, 3, 3
+OTHER_KEY, OTHER_NODE, BEFORE_THE_WRITE = 4, 3, 3
 NO_HOLDER, NO_HOLDER_IN_A_REQUEST, BEFORE_A_RESTART, NOTHING_TO_DO = 4, 1, 3, 1
 """How much each hint adds to the doubt."""
 BLOCKED_MS = 1000
@@ -146,8 +146,6 @@ class PotentialDependence:
             doubt += OTHER_KEY
         if peers and node not in peers:
             doubt += OTHER_NODE
-        if execution.is_later_turn:
-            doubt += LATER_TURN  # each loop ends. It says more if it has had no turn at all
         return doubt
 
 

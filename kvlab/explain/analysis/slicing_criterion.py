@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import ast
+from bisect import bisect_left
+from collections import Counter
 from collections.abc import Iterator, Mapping
 from heapq import nlargest
 from itertools import takewhile
@@ -17,12 +20,13 @@ from kvlab.explain.analysis.dynamic_slice import POTENTIAL, Dependence, Slicer
 from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.analysis.potential_dependence import Subject
 from kvlab.explain.recording.record import Record
-from kvlab.explain.recording.source_index import StatementKind
+from kvlab.explain.recording.replay import MARGIN_MS
+from kvlab.explain.recording.source_index import Function, StatementKind
 from kvlab.explain.recording.steps import Assignment, Call, Execution, StepKind, Variable
 from kvlab.explain.recording.value_snapshots import MISSING, ObjectCopy, contains, leaves
 from kvlab.trace import events
 
-MISSED_WRITE, LOST_VALUE, STILL_WAITING = 3.0, 1.0, 1.0
+MISSED_WRITE, LOST_VALUE = 3.0, 1.0
 OLD_COPY, MISSING_CHANGE, MISSING_KEY = 2.0, 1.0, 0.5
 LAST_WRITE, FAITHFUL_READ, SAME_KEY = 2.0, 5.0, 8.0
 """The distances at which other parts of the run join the slice."""
@@ -45,15 +49,17 @@ class Slice(NamedTuple):
 
 def slice_of(record: Record, violation: v.Violation, findings: Findings | None) -> Slice:
     subject = _subject(record, violation, findings)
-    slicer = Slicer(record, subject)
+    slicer = Slicer(record, subject, _right_ring(record, violation, subject.key))
     failure = _failing_execution(record, violation, findings)
     if isinstance(violation, v.Crash):
         last = failure.call.executions[-LOOP_MAX:] if failure and violation.is_endless else []
+        turns = (one for one in last if one.statement.line == violation.line and one.enters is not False)
+        failure = next(turns, failure)  # the last turn is unfinished
         causes = [Dependence(one, 0) for one in (failure, *last) if one]
         distances = slicer.slice([*causes, *(_of_a_missing_key(record, failure) if failure else ())])
         return Slice({one: CRASH * distance for one, distance in distances.items()}, failure, subject)
     seeds = [
-        *_requests_for(record, subject.key, violation),
+        *_requests_for(record, subject, violation),
         *(_of_the_history(record, findings) if findings else ()),
     ]
     if failure is None:
@@ -64,6 +70,30 @@ def slice_of(record: Record, violation: v.Violation, findings: Findings | None) 
     else:
         seeds.append(Dependence(failure, 0))
     return Slice(slicer.slice(seeds), failure, subject)
+
+
+def _right_ring(record: Record, violation: v.Violation, key: str) -> set[Function]:
+    """Return the method with @kvlab.replicas and its helpers, unless its answers for the key differ."""
+    if isinstance(violation, v.Crash) or _is_about_placement(violation):
+        return set()
+    marked = {
+        function
+        for function in record.log.source.functions.values()
+        if any(ast.unparse(one).endswith("replicas") for one in function.tree.decorator_list)
+    }
+    calls = [call for call in record.log.calls if call.function in marked]
+    answers = [call.result for call in calls if key in call.arguments.values()]
+    if any(answer != answers[0] for answer in answers):
+        return set()
+    for call in calls:  # this list grows
+        calls += (callee for execution in call.executions for callee in execution.callees)
+    return {call.function for call in calls}
+
+
+def _is_about_placement(violation: v.Violation) -> bool:
+    if isinstance(violation, v.OverBudget):
+        return violation.cost == "placement"
+    return isinstance(violation, v.WrongReplicas | v.WrongMove)
 
 
 def _writes_of_the_answer(record: Record, findings: Findings, slicer: Slicer) -> list[Dependence]:
@@ -106,26 +136,28 @@ def _subject(record: Record, violation: v.Violation, findings: Findings | None) 
     rows = {node: record.latest(node).get(Variable("store", key)) for node in record.watches}
     holders = (node for node, row in rows.items() if row and any(contains(row.new, one) for one in lacking))
     history = findings.report.history if findings else ()
-    written = (v.text(op.value) for op in history if op.value is not None and v.text(op.key) == key)
+    writes = [(v.text(op.value), op.start_ms) for op in history if op.value and v.text(op.key) == key]
+    written = Counter(value for value, _ in writes)
+    since_ms = findings.since_ms if findings else 0
+    if isinstance(violation, v.WrongCopy):
+        since_ms = max((ms - MARGIN_MS for value, ms in writes if value in lacking), default=since_ms)
     peer = violation.peer if isinstance(violation, v.WrongBelief | v.Crash) else ""
     return Subject(
         key,
         violation.node,
         peer,
-        tuple(lacking),
+        tuple(value for value in lacking if written[value] < 2),  # or we might follow the wrong write
         frozenset(holders),
         frozenset(keys - {key}),
         frozenset(written),
-        findings.since_ms if findings else 0,
+        since_ms,
     )
 
 
 def _failing_execution(record: Record, violation: v.Violation, findings: Findings | None) -> Execution | None:
     if isinstance(violation, v.Crash):
         return _crashed(record, violation)
-    if isinstance(violation, v.WrongBelief | v.WrongReplicas | v.WrongMove) or (
-        isinstance(violation, v.OverBudget) and violation.cost == "placement"
-    ):
+    if isinstance(violation, v.WrongBelief) or _is_about_placement(violation):
         asked = (call for call in reversed(record.log.calls) if call.step.kind is StepKind.ASKED)
         return _last_of(next((call for call in asked if call.caller is None), None))
     if isinstance(violation, v.OverBudget) and violation.method:
@@ -213,9 +245,12 @@ def _wrong_copies(
             )
             if change is not None and change.by is not None:
                 is_the_harm = has_lost_a_value or row.key in evicted or _removes_too_much(change, violation)
-                yield Dependence(change.by, 0 if is_the_harm else OLD_COPY)
+                if is_the_harm or not subject.holders:  # otherwise, what matters is a copy that never came
+                    yield Dependence(change.by, 0 if is_the_harm else OLD_COPY)
             missing_change = OLD_COPY + MISSING_CHANGE if has_lost_a_value or evicted else MISSING_CHANGE
             since = change.index if change else 0
+            if subject.holders and not has_lost_a_value:  # it could have come at any time since its write
+                since = min(since, bisect_left(record.log.executions, subject.since_ms, key=_ms))
             if isinstance(violation, v.WrongKeyCount) and change and change.by:
                 since = change.by.call.root.executions[0].index  # a request may evict before it stores
             if removes and isinstance(violation, v.WrongCopy) and change and change.new is not MISSING:
@@ -264,32 +299,41 @@ def _removes_too_much(change: Assignment, violation: v.Violation) -> bool:
 
 
 def _of_the_history(record: Record, findings: Findings) -> Iterator[Dependence]:
-    if (missed := _call_for(record, findings, findings.missed)) is not None:
+    if findings.wrong and (missed := _call_for(record, findings, findings.missed)):
         yield from (Dependence(execution, MISSED_WRITE) for execution in missed.executions)
     yield from (Dependence(drop.by, LOST_VALUE) for drop in findings.drops if drop.by)
-    waiting = {*findings.waiting}
-    for execution in record.log.executions:
-        if execution.step in waiting and execution.end_index is None:
-            yield Dependence(execution, STILL_WAITING)
+    for op in findings.ops:
+        if op.outcome == "failed" and (refusal := _last_of(_call_for(record, findings, op))):
+            yield Dependence(innermost(refusal), 0)
 
 
-def _requests_for(record: Record, key: str, violation: v.Violation) -> Iterator[Dependence]:
+def _requests_for(record: Record, subject: Subject, violation: v.Violation) -> Iterator[Dependence]:
     """A line that should have had an effect, and writes to the wrong place, is in no other slice."""
     started = (event for _, event in record.events if isinstance(event, events.OpStarted))
-    ops = [event.op for event in started if v.text(event.key) == key][-REQUESTS_MAX:]
+    ops = [event.op for event in started if v.text(event.key) == subject.key][-REQUESTS_MAX:]
     distances: dict[str, float] = dict.fromkeys(ops, SAME_KEY)
     if isinstance(violation, v.WrongEviction):  # which cart goes depends on the last use of each
         started = (event for _, event in record.events if isinstance(event, events.OpStarted))
         last_uses = {v.text(event.key): event.op for event in started}
-        distances |= {last_uses[one]: LAST_WRITE for one in (key, *violation.evicted) if one in last_uses}
+        distances |= {
+            last_uses[one]: LAST_WRITE for one in (subject.key, *violation.evicted) if one in last_uses
+        }
     for execution in record.log.executions:
         if execution.step.op in distances and execution.step.kind is not StepKind.ASKED:
             yield Dependence(execution, distances[execution.step.op])
+            # A node that has got the missing value should have prepared to pass it on.
+            is_of_a_holder = execution.node in subject.holders and execution.step.ms >= subject.since_ms
+            if isinstance(violation, v.WrongCopy) and is_of_a_holder and execution.reads:
+                yield Dependence(execution, LAST_WRITE)
 
 
 def _call_for(record: Record, findings: Findings, op: Operation | None) -> Call | None:
     steps = (findings.steps_of(op) or findings.begun_for(op)) if op else []
     return next((call for call in record.log.calls if call.step is steps[0]), None) if steps else None
+
+
+def _ms(execution: Execution) -> float:
+    return execution.step.ms
 
 
 def _last_of(call: Call | None) -> Execution | None:

@@ -2,71 +2,110 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
+from enum import IntEnum
 
 from kvlab.explain.counterexample import ShownCall, ShownLine
 from kvlab.explain.text.rows import COLUMNS, CUT, Role, Row, fitted, time_text
 from kvlab.text.cells import columns_of, filled, padded
 
-TURN_MS = 20
-CODE_ROWS = 4
-"""The most rows for one statement."""
-BRIEF_FROM = 4
-"""From this rank on, an outcome such as False may stand without its operands, if that saves a row."""
+CODE_ROWS, VALUE_ROWS = 4, 3
+"""The most rows for one statement, and for its values."""
 ARROW, _INDENT = "-> ", " " * 7
+_BELOW = f"{_INDENT}  {ARROW}"
+_WORD = re.compile(r"""(?:'(?:\\.|[^'\\])*'|"(?:\\.|[^"\\])*"|: |\S)+""")
+"""What stays in one row: Python allows no line break inside a string."""
+
+
+class _Detail(IntEnum):
+    """What a line can get rows for. The number says by how many ranks that comes after the line itself."""
+
+    CODE = 0  # with its result
+    OPERANDS = 3
+    HELPER = 4
+    UNCUT = 5
+
+
+_Taken = set[tuple[ShownLine, _Detail]]
 
 
 def call_rows(calls: Sequence[ShownCall], columns: int, rows: int | None) -> list[Row]:
-    """Take each line that still fits, by its rank. `rows` is None if there is no limit."""
-    taken: set[ShownLine] = set()
-    for line in sorted((line for call in calls for line in call.lines), key=lambda line: line.rank):
-        if rows is None or len(_laid_out(calls, {*taken, line}, columns)) <= rows:
-            taken.add(line)
+    """Take each line and each detail that still fits, by its rank. `rows` is None if there is no limit."""
+    calls = [call for call in calls if rows is None or not call.is_extra]
+    parts = [(line, detail) for detail in _Detail for call in calls for line in call.lines]
+    taken: _Taken = set()
+    for part in sorted(parts, key=lambda part: part[0].rank + part[1]):
+        if rows is None or len(_laid_out(calls, {*taken, part}, columns)) <= rows:
+            taken.add(part)
     return _laid_out(calls, taken, columns)
 
 
-def _laid_out(calls: Sequence[ShownCall], taken: set[ShownLine], columns: int) -> list[Row]:
+def _laid_out(calls: Sequence[ShownCall], taken: _Taken, columns: int) -> list[Row]:
     rows: list[Row] = []
-    above, function = None, ""
-    for call in (call for call in calls if not taken.isdisjoint(call.lines)):
-        goes_on, above = above is not None and _is_the_same_call(above, call), call
-        if call.text and not goes_on:
-            rows += (
-                Row(text, Role.CALL) for text in fitted(f"{time_text(call.at_ms)}  ", call.text, columns)
-            )
-        function = function if goes_on else call.method
-        for line in (line for line in call.lines if line in taken):
-            rows += _line_rows(line, f"(in {line.function})" if line.function != function else "", columns)
+    block, function = None, ""
+    helpers = {line.helper for line, detail in taken if detail is _Detail.HELPER and line.helper}
+    for call in calls:
+        lines = [line for line in call.lines if (line, _Detail.CODE) in taken]
+        if lines and call.first_step != block:
+            block, function = call.first_step, call.method
+            if call.text:
+                start = f"{time_text(call.at_ms)}  "
+                is_uncut = all((line, _Detail.UNCUT) in taken for line in call.lines)
+                rows += (Row(text, Role.CALL) for text in _text_rows(start, call.text, columns, is_uncut))
+        for line in lines:
+            if line.helper in helpers and (heading := _helper_rows(line, columns)):
+                helpers.remove(line.helper)
+                rows, function = rows + heading, line.function
+            label = f"(in {line.function})" if line.function != function else ""
+            rows += _line_rows(line, label, columns, taken)
             function = line.function
     return rows
 
 
-def _is_the_same_call(one: ShownCall, other: ShownCall) -> bool:
-    """The tasks that one turn of a background loop starts count as a part of it."""
-    is_the_same_turn = one.is_background and one.text == other.text and other.at_ms - one.at_ms < TURN_MS
-    return is_the_same_turn or one.first_step == other.first_step
+def _helper_rows(line: ShownLine, columns: int) -> list[Row]:
+    """Return the call of the line's function and its result, whole or not at all."""
+    called, result = map(_WORD.findall, line.helper)
+    indent = " " * len(_BELOW)
+    if any(columns_of(indent + word) > columns for word in called + result):
+        return []
+    texts = filled(called, columns, "in  ".rjust(len(_INDENT)), indent)
+    if columns_of(beside := f"{texts[-1]}  {ARROW}{' '.join(result)}") <= columns:
+        texts[-1] = beside
+    else:
+        texts += filled(result, columns, _BELOW, indent)
+    return [Row(text, Role.CALL) for text in texts]
 
 
-def _line_rows(line: ShownLine, label: str, columns: int) -> list[Row]:
+def _text_rows(start: str, text: str, columns: int, is_uncut: bool) -> list[str]:
+    if is_uncut and columns_of(start + text) > columns:
+        texts = filled(_WORD.findall(text), columns, start, " " * len(start))
+        if len(texts) <= VALUE_ROWS:
+            return texts
+    return fitted(start, text, columns)
+
+
+def _line_rows(line: ShownLine, label: str, columns: int, taken: _Taken) -> list[Row]:
     """The values stand next to the code if those that it needs fit there. Otherwise they stand below it.
 
     The label stands at the right edge, where there is room for it.
     """
     code = _code_rows(line, columns)
     rows = [Row(text, Role.CODE) for text in code]
-    beside, below = f"{code[-1]}  {ARROW}", f"{_INDENT}  {ARROW}"
-    needs = 0 if line.outcome and line.rank >= BRIEF_FROM else line.needs
+    beside, is_brief = f"{code[-1]}  {ARROW}", (line, _Detail.OPERANDS) not in taken
+    needs = 0 if line.outcome and is_brief else line.needs
     needed = _annotation(line, 0, needs)
     label_room = columns_of(label) + len("  ") if label else 0
     if needed and columns_of(beside + needed) <= columns - label_room:
         rows[-1] = Row(
             beside + _annotation(line, columns - label_room - columns_of(beside), needs), Role.CODE
         )
-    elif needed:
+    elif needed and (line.outcome or not is_brief or not line.values[0].is_operand):
         has_a_place = any(columns_of(text) + label_room <= columns for text in code)
-        room = columns - columns_of(below)
+        room = columns - columns_of(_BELOW)
         values = _annotation(line, room if has_a_place else room - label_room, line.needs)
-        rows += (Row(text, Role.VALUES) for text in fitted(below, values, columns))
+        texts = _text_rows(_BELOW, values, columns, (line, _Detail.UNCUT) in taken)
+        rows += (Row(text, Role.VALUES) for text in texts)
     for at, (text, role) in enumerate(rows):
         if label and columns_of(text) + label_room <= columns:
             rows[at] = Row(padded(text, min(columns, COLUMNS) - columns_of(label) - 2) + f"  {label}", role)

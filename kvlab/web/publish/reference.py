@@ -30,7 +30,7 @@ from kvlab.design.examples import AFTER_CHAPTER, UNFINISHED
 from kvlab.design.examples import EXAMPLES as EXAMPLE_DESIGNS
 from kvlab.errors import listed
 from kvlab.explain import excerpt
-from kvlab.explain.analysis import line_ranking
+from kvlab.explain.analysis import call_choice
 from kvlab.explain.events import fault_events, selection
 from kvlab.explain.recording import record, value_snapshots
 from kvlab.explain.text import report, words
@@ -404,7 +404,8 @@ def report_limits() -> Iterator[str]:
             "earlier ones are counted",
         ),
         ("faults in a story", str(fault_events.FAULTS_MAX), "earlier ones are counted"),
-        ("lines of your code, with `--all`", str(line_ranking.LINES_MAX), "other lines are left out"),
+        ("calls of your code, with `--all`", str(call_choice.CALLS_MAX), "other calls are left out"),
+        ("lines of one call", str(call_choice.LINES_MAX), "other lines are left out"),
         ("notes", str(excerpt.NOTES_MAX), "other notes are left out"),
         ("printed lines", str(report.PRINTS_SHOWN), "you see the last ones, and how many there were"),
         ("printed lines, with `--all` or `--json`", f"{print_capture.PRINTS_MAX:,}", "you get the last ones"),

@@ -108,6 +108,7 @@ def test_answer_has_a_row_only_if_it_is_lost_or_an_error():
 
 def test_answer_of_a_marked_line_has_a_row_because_the_box_only_says_what_is_stored():
     forgets = {"return found": "return await self.call('n2', self.read, key)"}
+    forgets["self.count = self.counted()"] = "pass"
     forgets["unused(self):\n        pass"] = "read(self, key):\n        self.store.get(key)"
     run = Run.of("put cart milk via n1\nexpect get cart via n1 = milk", forgets)
     assert (cells(run.row("read('cart')")), run.rows[-2]["label"]) == (

@@ -1,0 +1,102 @@
+"""A report shows one or two calls, each from one turn of its loops, and helpers that you can paste."""
+
+import ast
+
+import pytest
+
+from kvlab.explain.counterexample import ShownCall, ShownLine
+from kvlab.explain.text.call_rows import call_rows
+from tests.explain.small import shown, values
+
+GET = """
+    async def get(self, key):
+        return self.store.get(key)
+"""
+WRONG_COPY = "put k milk via n1; wait 50ms; expect k at n1 = milk"
+
+
+def put(*lines):
+    return GET + "    async def put(self, key, value):\n" + "".join(f"        {line}\n" for line in lines)
+
+
+def code_rows(found, rows=30):
+    return [row.text for row in call_rows(found.calls, 80, rows)]
+
+
+def test_the_lines_of_a_loop_are_from_one_turn(found_in):
+    methods = put(
+        "for turn in range(4):",
+        "    if turn == 1:",
+        "        first = value[turn]",
+        "    if turn == 2:",
+        "        self.store[key] = first * turn",
+    )
+    (call,) = found_in(methods, WRONG_COPY).calls
+    assert [(line.number, values(line)["turn"]) for line in call.lines] == [(at, "2") for at in (6, 7, 9, 10)]
+
+
+def test_a_helper_that_ran_twice_is_shown_with_the_lines_of_one_call(found_in):
+    helper = "def cut(text, end):\n    if end:\n        return text[:-1]\n    return text[1:]"
+    methods = put("value = cut(value, False)", "self.store[key] = cut(value, True)")
+    found = found_in(methods, WRONG_COPY, helper)
+    assert [line.number for line in found.calls[0].lines if line.function == "cut"] == [3, 4]
+    assert [row for row in code_rows(found) if row.startswith("   in")] == [
+        "   in  cut('ilk', True)  -> 'il'"
+    ]
+
+
+def test_a_function_that_reads_the_node_isnt_offered_as_a_helper(found_in):
+    methods = (
+        put("self.store[key] = self.old(key)") + "    def old(self, key): return self.disk.get(key, 'a')"
+    )
+    assert {line.function: line.helper for line in shown(found_in(methods, WRONG_COPY)).values()}["old"] == ()
+
+
+@pytest.mark.parametrize("columns", [30, 40, 60, 80])
+def test_a_long_helper_can_be_pasted_or_is_left_out(columns):
+    arguments = ["it's a, b  and c, too", {'a "b"': "c, d"}] * 3
+    line = ShownLine(number=1, code=("pass",), function="f", helper=(f"f({arguments})", "7"), rank=0)
+    text = "\n".join(row.text for row in call_rows([ShownCall(0, 0, "", "", "", (line,))], columns, 30))
+    if columns == 30:
+        assert text.split() == ["1", "pass", "(in", "f)"]
+    else:
+        assert ast.literal_eval(text.removeprefix("   in  f").partition("-> 7")[0].strip()) == arguments
+
+
+def test_only_a_report_without_a_limit_has_more_than_two_calls(found_in):
+    methods = put("self.send('n2', self.relay, key, value[1:])")
+    methods += """
+    async def relay(self, key, value):
+        self.send('n1', self.keep, key, value[1:])
+    async def keep(self, key, value):
+        self.store[key] = value[1:]
+    """
+    found = found_in(methods, WRONG_COPY)
+    assert [sum(" ms  " in row for row in code_rows(found, rows)) for rows in (30, None)] == [2, 3]
+    assert found.first_line.function == "keep"
+
+
+@pytest.mark.parametrize(("nodes", "is_shown"), [("self.nodes", False), ("[self.me, *self.peers]", True)])
+def test_the_ring_is_shown_only_if_its_answers_differ(found_in, nodes, is_shown):
+    methods = f"""
+    def walk(self):
+        return {nodes}[:2]
+    @kvlab.replicas
+    def replicas(self, key):
+        return self.walk()
+    async def put(self, key, value):
+        await self.call(self.replicas(key)[1], self.keep, key, value)
+    async def keep(self, key, value):
+        self.store[key] = value
+    async def get(self, key):
+        return self.store.get(key) or self.replicas(key)[0]
+    """
+    found = found_in(methods, "put k milk via n1; expect get k via n3 = milk")
+    assert any(line.function == "walk" for call in found.calls for line in call.lines) is is_shown
+
+
+def test_a_loop_without_a_turn_is_shown_only_if_it_decides_something(found_in):
+    methods = put("for peer in []:", "    print(peer)", "for one in ():", "    self.store[key] = value")
+    methods += "        self.done = True"
+    lines = shown(found_in(methods, WRONG_COPY))
+    assert [code for code, line in lines.items() if line.outcome == "runs 0 times"] == ["for one in ():"]
