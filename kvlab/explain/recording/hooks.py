@@ -88,9 +88,6 @@ class RecordedTasks(Tasks):
         step = NodeStep(host.me, host.at_ms(), len(host.record.steps), kind, method, host.op, earlier=earlier)
         if earlier is not None:
             earlier.later = step
-            step.inputs.append(earlier.end())
-        elif cause is not None:
-            step.inputs.append(cause)
         if isinstance(cause, CallMessage):
             step.trigger = cause
             if earlier is None:
@@ -102,8 +99,8 @@ class RecordedTasks(Tasks):
     def spawn(self, function: Callable[..., Any], args: Sequence[object]) -> None:
         super().spawn(function, args)
         record, cause = self.host.record, None
-        if record.step is not None and record.stack():
-            cause = Effect(record.step, len(record.step.inputs), record.stack(), by=record.execution)
+        if record.step is not None and record.follows_a_line:
+            cause = Effect(record.step, by=record.execution)
         self._spawned_by[getattr(function, "__name__", "")].append(cause)
 
     async def _alone(self, function: Callable[..., Any], args: Sequence[object]) -> None:
@@ -158,8 +155,6 @@ class RecordedCalls(Calls):
         used = [answers[node] for node in (answers if results is None else results) if node in answers]
         errors = [answer for answer in answers.values() if answer.is_error]
         step.calls.append(question)
-        step.heard += used
-        step.inputs += used
         if question.by is not None:
             question.by.heard += dict.fromkeys([*used, *errors])
 

@@ -31,7 +31,6 @@ from kvlab.explain.recording.steps import (
     CallMessage,
     Execution,
     NodeStep,
-    Stack,
     StepKind,
     StepOrder,
     StepPhase,
@@ -150,13 +149,10 @@ class Record:
         step, _, calls = self._running[-1]
         return calls[-1].executions[-1] if calls and calls[-1].executions else step.origin
 
-    def stack(self) -> Stack:
-        """Return the lines that run now.
-
-        Without a message, the first line is only `run` or `put`, which hands the work on. So leave it out.
-        """
-        step, lines, _ = self._running[-1]
-        return tuple(lines[1:] if len(lines) > 1 and not step.trigger else lines)
+    @property
+    def follows_a_line(self) -> bool:
+        """Whether a line of the reader's file runs now, and we follow it."""
+        return bool(self._running and self._running[-1].lines)
 
     @contextmanager
     def inside(self, step: NodeStep) -> Iterator[None]:
@@ -219,9 +215,7 @@ class Record:
         old = MISSING if before is None else before.new
         if not are_same(old, new):
             by, index = self.execution, len(self.log.executions)
-            change = Assignment(
-                step, len(step.inputs), self.stack(), variable, old, new, before, index, by=by
-            )
+            change = Assignment(step, variable, old, new, before, index, by=by)
             if by is not None:
                 by.changes.append(change)
             self._assignments[step.node][variable] = change
@@ -229,22 +223,18 @@ class Record:
             self.changes.append(change)
 
     def read(self, variable: Variable) -> None:
-        if not self.is_watching or (step := self.step) is None or not (stack := self.stack()):
+        if not self.is_watching or (step := self.step) is None or not self.follows_a_line:
             return
-        step.reads[variable] = stack
-        change = self._assignments[step.node].get(variable)
+        step.reads.add(variable)
         if (execution := self.execution) is not None:
-            execution.reads.setdefault(variable, change)
-        if change is not None and change not in step.first_read:
-            step.first_read[change] = stack
-            step.inputs.append(change)
+            execution.reads.setdefault(variable, self._assignments[step.node].get(variable))
 
     def send(self, step: NodeStep, method: str, data: Any, question: CallMessage | None = None) -> int:
         """Note a call, or the answer to a `question`. Return its number."""
         is_watched = not self._focus.is_strict or self._focus.has(step)
-        copy, stack = copy_of(data if is_watched else UNSEEN), step.last_stack if question else self.stack()
+        copy = copy_of(data if is_watched else UNSEEN)
         by = self._last_executions.get(step) if question else self.execution
-        message = CallMessage(step, len(step.inputs), stack, method, copy.value, question, by=by)
+        message = CallMessage(step, method, copy.value, question, by=by)
         self.messages.append(message)
         step.sent.append(message)
         if by is not None and question is None:
@@ -355,7 +345,6 @@ class Record:
             if event == "line" and frame.f_lineno:
                 lines[-1] = frame.f_lineno
             elif event == "return":
-                step.last_stack = self.stack()
                 lines.pop()
                 if call is not None:
                     calls.pop()

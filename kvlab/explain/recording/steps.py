@@ -14,9 +14,6 @@ from kvlab.explain.recording.source_index import Function, SourceStatement
 from kvlab.explain.recording.value_snapshots import MISSING, ValueCopy, leaves
 from kvlab.trace import events
 
-Stack = tuple[int, ...]
-"""The lines of the reader's file that run at one time, the innermost last."""
-
 
 class StepPhase(IntEnum):
     """What comes first, among all that happens from the start of one step to the start of the next."""
@@ -88,17 +85,9 @@ class NodeStep:
     """Of `store` or `disk`. If the row had that value already, it's not among the `changes`."""
     last_index: int = 0
     """A node's call to itself runs inside the caller's step. This is the last such step, or this one."""
-    last_stack: Stack = ()
-    inputs: list[Effect] = field(default_factory=list)
-    """The changes that it has read and the answers that it has heard, in that order of time."""
-    reads: dict[Variable, Stack] = field(default_factory=dict)
-    """The last lines that have read each variable."""
-    first_read: dict[Assignment, Stack] = field(default_factory=dict)
-    """The lines that have read each change among the inputs."""
+    reads: set[Variable] = field(default_factory=set)
     calls: list[CallMessage] = field(default_factory=list)
     """Each `call`, `each` or `majority` after which it goes on."""
-    heard: list[CallMessage] = field(default_factory=list)
-    """The answers that it gets from those."""
     changes: list[Assignment] = field(default_factory=list)
     sent: list[CallMessage] = field(default_factory=list)
 
@@ -113,17 +102,12 @@ class NodeStep:
             yield step
             step = step.later
 
-    def end(self) -> Effect:
-        return Effect(self, len(self.inputs), self.last_stack)
-
 
 @dataclass(eq=False)
 class Effect:
-    """Something that a step did. It can only depend on the first `inputs_seen` inputs of the step."""
+    """Something that a step did."""
 
     step: NodeStep
-    inputs_seen: int
-    stack: Stack
     by: Execution | None = field(default=None, kw_only=True)
     """The statement that did it, if the record has followed that."""
 

@@ -211,4 +211,4 @@ def test_only_numbers_and_tuples_that_begin_with_one_are_smaller():
     ],
 )
 def test_a_change_removes_a_key_with_its_row_or_from_a_container(variable, old, new, removes):
-    assert Assignment(None, 0, (), variable, old, new).removes("cart") is removes
+    assert Assignment(None, variable, old, new).removes("cart") is removes
