@@ -79,12 +79,14 @@ def timeline_rows(found: Counterexample, columns: int, rows: int | None) -> list
     story = [
         *map(Row, wrapped_to(found.story, min(columns, WIDTH_MAX), None if rows is None else SENTENCE_ROWS))
     ]
+    is_roomy = rows is None or rows > 2 * CODE_ROWS_WANTED  # then a blank row is worth more than a line
     if rows is None:
         story += event_rows(found.events, columns)
     else:
         for_code = min(len(call_rows(found.calls, columns, rows)), max(CODE_ROWS_WANTED, rows // 2))
         story += story_rows(found.events, columns, rows - len(story), for_code)
-    code = call_rows(found.calls, columns, None if rows is None else rows - len(story))
+    gap = 1 if is_roomy else 0
+    code = call_rows(found.calls, columns, None if rows is None else rows - len(story) - gap)
     has_a_gap = story and code and (rows is None or len(story) + len(code) < rows)
     return [*story, *([BLANK] if has_a_gap else []), *code][:rows]
 
