@@ -56,7 +56,7 @@ def check_to_play(verdict: PieceVerdict) -> Check | None:
     return next(filter(can_be_played, verdict.checks if verdict.passed else [verdict.first]), None)
 
 
-def run_of_check(check: Check, file: Path, starter: str, *, effort: Effort) -> RecordedRun:
+def run_of_check(check: Check, file: Path, *, effort: Effort) -> RecordedRun:
     """Run the check's scenario on this file, whichever one it names. Raises KvlabError."""
     if not can_be_played(check):
         raise UserError("This check has no run to watch")
@@ -65,16 +65,15 @@ def run_of_check(check: Check, file: Path, starter: str, *, effort: Effort) -> R
     found = check.failure.counterexample if check.failure else None
     scenario = parse(found.scenario if found else check.scenario, "the check")
     if found is not None:
-        run = run_of_counterexample(found, scenario, file, starter, effort=effort)
+        run = run_of_counterexample(found, scenario, file, effort=effort)
     elif (run := run_of_scenario(scenario, file, effort=effort)).result is not Result.PASSES:
         run = RecordedRun(run.findings, Result.ANOTHER_WAY)
     return run._replace(is_a_check=True)
 
 
 def run_of_counterexample(
-    found: Counterexample, scenario: Scenario, file: Path, starter: str = "", *, effort: Effort
+    found: Counterexample, scenario: Scenario, file: Path, *, effort: Effort
 ) -> RecordedRun:
-    """With the text of a `starter`, the run also tells the variables that the file adds to it."""
     config = _config(scenario, file)
     recorded = _affordable(lambda tried: record_of(found.violation, scenario, config, effort=tried), effort)
     key = found.violation.key.encode() or _most_used_key(scenario)
@@ -87,7 +86,7 @@ def run_of_counterexample(
             return RecordedRun(Findings(replay), Result.ANOTHER_WAY)
     else:
         raise UserError(f"{CANT_SHOW}: {recorded.reason}")
-    findings = Findings(replay, starter)
+    findings = Findings(replay)
     name_clients(found.violation, findings)
     return RecordedRun(findings, Result.FAILS, found)
 

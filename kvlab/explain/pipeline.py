@@ -80,7 +80,7 @@ def counterexample_of(
         if isinstance(recorded, NoSteps):
             return replace(found, no_steps=recorded)
         record, replay = recorded
-        findings = replay and Findings(replay, earlier.starter)
+        findings = replay and Findings(replay)
     except Exception as error:
         return replace(found, no_steps=NoSteps.after(error))
     found = explained(violation, record, findings, earlier)

@@ -126,9 +126,9 @@ class PartRunner:
         self._config = cluster_of(project, piece, seed)
         starter = project.starter_text if project.starter else ""
         if isinstance(project, Task):
-            self._earlier = Earlier(earlier, starter=starter, passing=passing)
+            self._earlier = Earlier(earlier, passing=passing)
         else:
-            self._earlier = Earlier(starter or earlier, bool(starter), starter)
+            self._earlier = Earlier(starter or earlier, bool(starter))
         self.digest = digest(read_text(piece))
         self._failed: dict[Part, _FailedPart] = {}
         self._visit = self._new_visit()

@@ -159,7 +159,7 @@ class Slicer:
             return None
         for earlier in reversed(self._requests):
             result = earlier.result
-            gave_it = result == context or (type(result) is tuple and result[-1:] == (context,))
+            gave_it = result == context or (isinstance(result, tuple) and result[-1:] == (context,))
             if gave_it and earlier.step.index < call.step.index and earlier.executions:
                 return earlier.executions[-1]
         return None

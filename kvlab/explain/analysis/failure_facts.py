@@ -48,7 +48,7 @@ class Served(NamedTuple):
 class Findings:
     """All times end with the failure: the wrong answer, the crash, or else the end of the run."""
 
-    def __init__(self, replay: Replay, starter: str = "") -> None:
+    def __init__(self, replay: Replay) -> None:
         self.record, self.report = replay.record, replay.report
         self.nodes = [*self.record.watches]
 

@@ -60,8 +60,6 @@ class Earlier(NamedTuple):
     text: str = ""
     has_the_bug: bool = False
     """It's the starter of a case, so an old line is as likely to be wrong as a new one."""
-    starter: str = ""
-    """The exercise's own first file. The long account shows the variables that the reader adds to it."""
     passing: str = ""
     """The file at the reader's last new milestone."""
 

@@ -23,7 +23,7 @@ class Additions(NamedTuple):
         """Return whether this variable is new, such as self.dirty, disk["starts"] or disk["epoch", key]."""
         if variable.place == "self":
             return variable.key in self.attributes
-        parts = variable.key if type(variable.key) is tuple else (variable.key,)
+        parts = variable.key if isinstance(variable.key, tuple) else (variable.key,)
         return variable.place == "disk" and any(type(part) is str and part in self.texts for part in parts)
 
 

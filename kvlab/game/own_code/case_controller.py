@@ -135,7 +135,7 @@ class RepairController:
         """Do the same, but raise KvlabError if that doesn't work. Then the view stays as it is."""
         repair = Repair(self.starter.level, text_in(self._piece))
         level = repair.level()
-        run = run_of_check(check, repair.file, self._starter_text, effort=FOR_THE_DEBUGGER)
+        run = run_of_check(check, repair.file, effort=FOR_THE_DEBUGGER)
         self._film = Debugger(run, level.title, repair.code(), (Offer(RESUME, "Go to the game"),))
 
     # -- how that is done ------------------------------------------------------------------------

@@ -73,8 +73,7 @@ class CheckController(FailureController):
     def load(self, text: str, check: Check) -> None:
         """Show another check. Raises KvlabError, and then the view stays as it is."""
         of, project = self._of, self._of.project
-        starter = project.starter_text if project.starter else ""
         title = f"{project.title}: {check.name}"
         with saved_as(of.piece, text) as file:
-            run = run_of_check(check, file, starter, effort=FOR_THE_DEBUGGER)
+            run = run_of_check(check, file, effort=FOR_THE_DEBUGGER)
             self._debugger = Debugger(run, title, code_of(file, of.piece))

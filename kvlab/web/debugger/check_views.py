@@ -36,7 +36,7 @@ def view_of_check(check: Check, file: Path, recordings: Sequence[Recording]) -> 
     if view.diagram is not None or not can_be_played(check):
         return view
     try:  # the check has judged what no line of its scenario states, so its report needed no record
-        run = run_of_check(check, file, "", effort=FOR_THE_BROWSER)
+        run = run_of_check(check, file, effort=FOR_THE_BROWSER)
     except KvlabError as error:
         return replace(view, notes=(*view.notes, str(error)))
     if run.result is not Result.FAILS:
@@ -63,5 +63,5 @@ def view_of_problem(problem: Failure) -> RunView:
 
 def view_of_pass(check: Check, file: Path) -> RunView:
     """Raises KvlabError."""
-    run = run_of_check(check, file, "", effort=FOR_THE_BROWSER)
+    run = run_of_check(check, file, effort=FOR_THE_BROWSER)
     return view_of_replay(run, "Your code survives the bad day.", f"Rule: {check.rule}")
