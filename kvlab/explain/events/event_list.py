@@ -62,6 +62,7 @@ def _longest_wait(
     """Return the time that repair, handoff or gossip had, if it's long. Of equal ones, take the last."""
     kinds = EventKind.REQUEST, EventKind.REPLY, EventKind.FAULT, EventKind.VERDICT
     news = sorted((one for one in events if one.kind in kinds or one.changes), key=lambda one: one.stop.order)
+    news = [one for one in news if not selection.requests or one.ms >= selection.requests[0].start.ms]
     waits = [(one.ms, after.ms) for one, after in pairwise(news) if after.kind is not EventKind.REPLY]
     begin_ms, end_ms = max(reversed(waits), key=lambda wait: round(wait[1] - wait[0], -2), default=(0, 0))
     if round(end_ms - begin_ms) < WAIT_FROM_MS:

@@ -88,7 +88,12 @@ class RunIndex:
             for step in {one.step, one.end_step or one.step}:
                 self.by_step[step.index].append(one)
         self._words = ExecutionWords(record, {})
-        shown = [(line, call) for call in (found.calls if found else ()) for line in call.lines]
+        shown = [
+            (line, call)
+            for call in (found.calls if found else ())
+            if not call.is_extra
+            for line in call.lines
+        ]
         shown.sort(key=lambda pair: pair[0].rank)
         self.suspects = [*dict.fromkeys(filter(None, (self._find(*pair) for pair in shown)))]
         """The report's lines, the most telling one first."""

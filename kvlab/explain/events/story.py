@@ -84,7 +84,8 @@ class _Story:
             case EventKind.REPLY if request is not None:
                 self._add_answer(event, request, is_needed)
             case EventKind.MESSAGE if request is not None and is_needed and not request.is_a_read:
-                if waiting := [one.node for one in event.receivers if one.fate is Fate.IN_FLIGHT]:
+                waiting = [one.node for one in event.receivers if one.fate is Fate.IN_FLIGHT]
+                if waiting and request is not self._selection.wrong:  # the run ends with that one
                     text = f"{event.node}'s message to {listed(waiting)} is still on its way at the end."
                     self.passages.append(_Passage(event, text))
             case EventKind.ANSWER if event.is_in_the_story:
