@@ -180,7 +180,7 @@ def _states(verdict: PieceVerdict, check: Check, again: str, *, has_prints: bool
         yield f"{state} (your prints are above)"
     elif verdict.milestones:
         yield f"{milestone_text.progress_bar(verdict)} {state}"
-        yield f"{milestone_text.progress_bar(verdict)} {state.removeprefix('milestone ')}"
+        yield f"{milestone_text.progress_bar(verdict)} {state.replace('milestone', 'no.', 1)}"
     elif verdict.stopped_early and again:
         yield f"{state} (--all tries the rest)"
     yield state

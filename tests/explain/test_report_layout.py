@@ -123,8 +123,9 @@ def test_the_parts_with_the_lowest_rank_stay_and_keep_the_order_of_the_run():
     found = with_lines(
         *shown, events=(SceneEvent(0, 0, "n1 is dead.", 1), SceneEvent(60, 2, "n1 restarts.", 0))
     )
-    assert texts(report_rows(found, rows=6))[2:] == [
-        "0 ms  n1 is dead. n1 restarts.",
+    assert texts(report_rows(found, rows=6))[1:] == [
+        "0 ms  n1 is dead. [60 ms] n1 restarts.",
+        "",
         "58 ms  Ben asks n2: get('k')",
         "    1  pass",
         "    3  pass",

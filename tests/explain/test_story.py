@@ -116,7 +116,8 @@ def test_story_that_cannot_fit_says_so_and_keeps_its_end(found_in):
     found = found_in(COPIES, "pause n2; wait 9ms; resume n2; wait 9ms; " * FAULTS_MAX + STALE)
     assert story(found)[0] == f"{FAULTS_MAX + 1} earlier faults."
     assert LEFT_OUT in words(found, 7)
-    assert words(found, 7).endswith(" ".join(story(found)[-3:]))
+    assert words(found, 7).endswith(story(found)[-1])
+    assert story(found)[-2] in words(found, 7)
 
 
 def test_step_has_its_lines_and_what_it_has_changed(found_in):

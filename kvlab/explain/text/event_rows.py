@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from kvlab.explain.counterexample import RunStep, SceneEvent
 from kvlab.explain.text.rows import Row, time_text, wrapped_to
 
-NEAR_MS = 100
+NEAR_MS = 10
 """Within a paragraph, an event shows its time if that is so much later than the last one shown."""
 LEFT_OUT = "The story has more events. To see them, add --all."
 

@@ -54,9 +54,9 @@ def report_rows(
     """
     top = opening_rows(found, columns, is_whole=rows is None)
     top += [BLANK, *figure] if figure else []
-    room = None if rows is None else rows - len(top) - 1
-    timeline = timeline_rows(found, columns, room)
-    report = [*top, *([BLANK, *timeline] if timeline else [])][:rows]
+    timeline = timeline_rows(found, columns, None if rows is None else rows - len(top))
+    has_a_gap = timeline and (rows is None or len(top) + len(timeline) < rows)
+    report = [*top, *([BLANK] if has_a_gap else []), *timeline][:rows]
     if rows is None and found.steps:
         report += [BLANK, Row("Step by step:", Role.CALL), *event_rows(found.steps, columns)]
     return report
@@ -79,16 +79,13 @@ def timeline_rows(found: Counterexample, columns: int, rows: int | None) -> list
     story = [
         *map(Row, wrapped_to(found.story, min(columns, WIDTH_MAX), None if rows is None else SENTENCE_ROWS))
     ]
-    is_roomy = rows is None or rows > 2 * CODE_ROWS_WANTED  # then a blank row is worth more than a line
     if rows is None:
         story += event_rows(found.events, columns)
     else:
         for_code = min(len(call_rows(found.calls, columns, rows)), max(CODE_ROWS_WANTED, rows // 2))
-        story += story_rows(found.events, columns, rows - len(story), for_code)
-    gap = 1 if is_roomy else 0
-    code = call_rows(found.calls, columns, None if rows is None else rows - len(story) - gap)
-    has_a_gap = story and code and (rows is None or len(story) + len(code) < rows)
-    return [*story, *([BLANK] if has_a_gap else []), *code][:rows]
+        story += story_rows(found.events, columns, rows - len(story), for_code + 1 if for_code else 0)
+    code = call_rows(found.calls, columns, None if rows is None else rows - len(story) - 1)
+    return [*story, *([BLANK] if story and code else []), *code][:rows]
 
 
 def print_rows(prints: Prints, columns: int, most: int | None, to_see_all: str) -> list[Row]:
