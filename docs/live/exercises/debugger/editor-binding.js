@@ -108,7 +108,7 @@ export class EditorBinding {
 
   showJumps() {
     const { marked } = this.view;
-    const nameOf = ({ line }) => methodAt(this.view, line)?.name;
+    const nameOf = ({ line }) => methodAt(this.view, line)?.name ?? "constant";
     const methods = [...new Set(marked.map(nameOf))].map((name) => {
       const lines = marked.filter((one) => nameOf(one) === name).sort((a, b) => a.line - b.line);
       return element("span", "kv-jumps-method", name, ...lines.map((one) => this.drawJump(one)));
