@@ -100,3 +100,8 @@ def test_a_loop_without_a_turn_is_shown_only_if_it_decides_something(found_in):
     methods += "        self.done = True"
     lines = shown(found_in(methods, WRONG_COPY))
     assert [code for code, line in lines.items() if line.outcome == "runs 0 times"] == ["for one in ():"]
+
+
+def test_a_new_loop_that_never_has_a_turn_is_shown_also_far_from_the_failure(found_in):
+    steps = ["cart = 'tea'", "for one in ():", "    cart = value", "a = cart", "b = a", "self.store[key] = b"]
+    assert shown(found_in(put(*steps), WRONG_COPY))["for one in ():"].outcome == "runs 0 times"

@@ -16,7 +16,7 @@ from kvlab.explain.analysis.call_choice import Costs, block_of
 from kvlab.explain.analysis.dead_stores import dead_stores
 from kvlab.explain.analysis.net_changes import goes_back, net_changes
 from kvlab.explain.analysis.potential_dependence import Subject
-from kvlab.explain.analysis.slicing_criterion import Slice
+from kvlab.explain.analysis.slicing_criterion import SAME_KEY, Slice
 from kvlab.explain.recording.execution_log import ExecutionLog
 from kvlab.explain.recording.source_index import SourceIndex, SourceStatement, StatementKind, index_of, walk
 from kvlab.explain.recording.steps import LABEL, Execution, NodeStep, StepKind
@@ -41,7 +41,7 @@ LATE_MS = 20
 DEAD_STORE = -1.0
 """The cost of a statement that throws a value away, in place of PLUMBING."""
 RESET, LOSS, NO_EFFECT, CHANGE, ON_THE_NODE, NAMES_THE_NODE = 4.0, 3.0, 1.0, 1.0, 1.0, 0.25
-TOO_EARLY, DELEGATES = -2.0, -2.0
+TOO_EARLY, OTHER_PEER, DELEGATES, BEGINS_A_TURN = -2.0, -2.0, -2.0, -1.0
 """What each sign in `_suspicion` takes off the cost."""
 NEW_ROLE, REFUSAL, LATE_MESSAGE, GOES_BACK, ANSWER = 4.0, 4.0, 4.0, 2.0, 2.0
 """What each turning point takes off the cost of the lines that lead to it in its block."""
@@ -78,12 +78,12 @@ def costs_of(log: ExecutionLog, sliced: Slice, familiarity: Mapping[SourceStatem
     points: dict[NodeStep, list[tuple[int, float]]] = defaultdict(list)
     for execution, bonus in _turning_points(distances, sliced):
         points[block_of(execution)].append((execution.index, bonus))
-    senders = _senders(sliced)
+    senders, entered = _senders(sliced), {one.statement for one in log.executions if one.enters}
     costs = {}
     for one, distance in distances.items():
         age = 0 if one in senders else familiarity[one.statement]
         cost = plainness[one.statement] + UNCHANGED * age + DISTANCE * distance
-        if cost < math.inf and not _is_an_idle_loop(one, sliced):
+        if cost < math.inf and not _is_an_idle_loop(one, sliced, age == 0 and one.statement not in entered):
             ahead = (bonus for index, bonus in points[block_of(one)] if one.index <= index)
             costs[one] = cost - _suspicion(one, sliced.subject) - max(ahead, default=0)
     return costs
@@ -99,8 +99,11 @@ def _senders(sliced: Slice) -> set[Execution | None]:
     return {one.call.root.origin for one in near if subject.key and one.changes and one.node == subject.node}
 
 
-def _is_an_idle_loop(execution: Execution, sliced: Slice) -> bool:
-    """Each loop ends. One without any turn matters only near the failure, or if its call ends with that."""
+def _is_an_idle_loop(execution: Execution, sliced: Slice, is_dead_code: bool) -> bool:
+    """Each loop ends. One without a turn matters if it's near the failure, or if its call ends with that.
+
+    `is_dead_code`: it's new, and has no turn in the whole run. Then any dependence on it counts as near.
+    """
     if execution.statement.kind is not StatementKind.FOR or execution.enters is not False:
         return False
     if (
@@ -109,12 +112,14 @@ def _is_an_idle_loop(execution: Execution, sliced: Slice) -> bool:
         or execution.step.ms < sliced.subject.since_ms
     ):
         return True
-    return sliced.distances[execution] > NEAR and execution not in execution.call.executions[-2:]
+    distance = sliced.distances[execution]
+    is_near = distance <= NEAR or (is_dead_code and distance < SAME_KEY)
+    return not is_near and execution not in execution.call.executions[-2:]
 
 
 def _suspicion(execution: Execution, subject: Subject) -> float:
     """Add up the signs that this execution has done the harm."""
-    step = execution.step
+    step, arguments = execution.step, execution.call.arguments.values()
     texts = [local.copy.value for local in execution.used.values() if type(local.copy.value) is str]
     signs = (
         (LOSS, any(_loses(execution, value, subject.written) for value in subject.lacking)),
@@ -124,6 +129,8 @@ def _suspicion(execution: Execution, subject: Subject) -> float:
         (ON_THE_NODE, execution.node == subject.node),
         (NAMES_THE_NODE, (subject.peer or subject.node) in texts),
         (TOO_EARLY, step.ms < subject.since_ms or (step.ms == 0 and not step.op)),
+        (OTHER_PEER, step.node in subject.holders and any(one in arguments for one in subject.holders)),
+        (BEGINS_A_TURN, execution.statement.kind is StatementKind.FOR and execution.enters),
         (DELEGATES, any(not call.function.is_plain for call in execution.callees)),
     )
     return sum(weight for weight, holds in signs if holds)
