@@ -65,6 +65,8 @@ class ShownLine(msgspec.Struct, frozen=True, kw_only=True):
     """Its index among the executions of the record. -1 for a constant at the top of the file."""
     helper: tuple[str, ...] = ()
     """If its function only computes a result: that call and the result, both as Python."""
+    stored: tuple[str, ...] = ()
+    """The same for such a function whose result this line stores."""
     rank: int
 
 

@@ -121,6 +121,9 @@ def _step_of(execution: Execution) -> NodeStep:
 
 def _line(execution: Execution, rank: int, words: ExecutionWords) -> ShownLine:
     statement = execution.statement
+    stored = [
+        call for call in execution.callees[-1:] if [call.result] == [one.new for one in execution.changes]
+    ]
     return ShownLine(
         number=statement.line,
         code=words.code(statement),
@@ -131,6 +134,7 @@ def _line(execution: Execution, rank: int, words: ExecutionWords) -> ShownLine:
         at_ms=execution.step.ms,
         execution=execution.index,
         helper=_helper(execution.call),
+        stored=_helper(stored[0]) if stored else (),
         rank=rank,
     )
 

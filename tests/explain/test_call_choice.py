@@ -105,3 +105,14 @@ def test_a_loop_without_a_turn_is_shown_only_if_it_decides_something(found_in):
 def test_a_new_loop_that_never_has_a_turn_is_shown_also_far_from_the_failure(found_in):
     steps = ["cart = 'tea'", "for one in ():", "    cart = value", "a = cart", "b = a", "self.store[key] = b"]
     assert shown(found_in(put(*steps), WRONG_COPY))["for one in ():"].outcome == "runs 0 times"
+
+
+def test_a_helper_whose_result_is_stored_comes_before_the_next_lines():
+    storing = ShownLine(number=1, code=("a.b = f(c)",), stored=("f(6)", "7"), rank=0)
+    call = ShownCall(0, 0, "", "", "", (storing, ShownLine(number=2, code=("pass",), rank=2)))
+    assert [row.text for row in call_rows([call], 80, 2)] == ["    1  a.b = f(c)", "   in  f(6)  -> 7"]
+
+
+def test_a_long_line_of_another_function_still_names_it():
+    line = ShownLine(number=1, code=("x" * 70,), function="alive", rank=0)
+    assert call_rows([ShownCall(0, 0, "", "put", "", (line,))], 80, 2)[0].text.strip() == "(in alive)"

@@ -36,6 +36,8 @@ HAS_PASSED = 0.75
 """The part of UNCHANGED for a line of this chapter that was there at the last new milestone."""
 PLUMBING = 3.0
 """The cost of a statement that only hands a value on. Each operation in it takes something off that."""
+TURN = 2
+"""How many executions before one may be the header of its loop."""
 LATE_MS = 20
 """From which age on a message is late."""
 DEAD_STORE = -1.0
@@ -121,6 +123,8 @@ def _suspicion(execution: Execution, subject: Subject) -> float:
     """Add up the signs that this execution has done the harm."""
     step, arguments = execution.step, execution.call.arguments.values()
     texts = [local.copy.value for local in execution.used.values() if type(local.copy.value) is str]
+    before = execution.call.executions[max(0, execution.place - TURN) : execution.place]
+    texts += [value for one in before if one.enters for value in one.assigned.values()]  # a loop's variables
     signs = (
         (LOSS, any(_loses(execution, value, subject.written) for value in subject.lacking)),
         (RESET, execution.changes and step.kind is StepKind.RESTART),

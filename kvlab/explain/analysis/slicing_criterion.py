@@ -28,7 +28,7 @@ from kvlab.trace import events
 
 MISSED_WRITE, LOST_VALUE = 3.0, 1.0
 OLD_COPY, MISSING_CHANGE, MISSING_KEY = 2.0, 1.0, 0.5
-LAST_WRITE, FAITHFUL_READ, SAME_KEY = 2.0, 5.0, 8.0
+LAST_WRITE, ITS_WRITE, FAITHFUL_READ, SAME_KEY = 2.0, 4.0, 5.0, 8.0
 """The distances at which other parts of the run join the slice."""
 CRASH = 3.0
 """What multiplies the distances from a crash, because its cause is usually near."""
@@ -111,7 +111,7 @@ def _writes_of_the_answer(record: Record, findings: Findings, slicer: Slicer) ->
     earlier = (one for one in reversed(findings.report.history) if one.key == read.key and one.is_write)
     op = next(earlier, None)
     write = _call_for(record, findings, op)
-    seeds = [Dependence(one, LAST_WRITE) for one in write.executions] if write else []
+    seeds = [Dependence(one, ITS_WRITE) for one in write.executions] if write else []
     last = max(rows, key=lambda row: row.index)
     is_missed = op is not None and op is findings.missed and op.value is not None
     if not (is_missed and write and write.executions) or last.index > write.executions[0].index:

@@ -6,6 +6,8 @@ import re
 from collections.abc import Sequence
 from enum import IntEnum
 
+from msgspec.structs import replace
+
 from kvlab.explain.counterexample import ShownCall, ShownLine
 from kvlab.explain.text.rows import COLUMNS, CUT, Role, Row, fitted, time_text
 from kvlab.text.cells import columns_of, filled, padded
@@ -22,6 +24,7 @@ class _Detail(IntEnum):
     """What a line can get rows for. The number says by how many ranks that comes after the line itself."""
 
     CODE = 0  # with its result
+    STORED = 1
     OPERANDS = 3
     HELPER = 4
     UNCUT = 5
@@ -54,18 +57,27 @@ def _laid_out(calls: Sequence[ShownCall], taken: _Taken, columns: int) -> list[R
                 is_uncut = all((line, _Detail.UNCUT) in taken for line in call.lines)
                 rows += (Row(text, Role.CALL) for text in _text_rows(start, call.text, columns, is_uncut))
         for line in lines:
-            if line.helper in helpers and (heading := _helper_rows(line, columns)):
+            if line.helper in helpers and (heading := _helper_rows(line.helper, columns)):
                 helpers.remove(line.helper)
                 rows, function = rows + heading, line.function
             label = f"(in {line.function})" if line.function != function else ""
-            rows += _line_rows(line, label, columns, taken)
-            function = line.function
+            if (
+                line.stored
+                and (line, _Detail.STORED) in taken
+                and (below := _helper_rows(line.stored, columns))
+            ):
+                helpers.discard(line.stored)
+                rows += _line_rows(replace(line, values=()), label, columns, taken) + below
+                function = line.stored[0].partition("(")[0]
+            else:
+                rows += _line_rows(line, label, columns, taken)
+                function = line.function
     return rows
 
 
-def _helper_rows(line: ShownLine, columns: int) -> list[Row]:
-    """Return the call of the line's function and its result, whole or not at all."""
-    called, result = map(_WORD.findall, line.helper)
+def _helper_rows(helper: tuple[str, ...], columns: int) -> list[Row]:
+    """Return a helper's call and its result, whole or not at all."""
+    called, result = map(_WORD.findall, helper)
     indent = " " * len(_BELOW)
     if any(columns_of(indent + word) > columns for word in called + result):
         return []
@@ -88,7 +100,7 @@ def _text_rows(start: str, text: str, columns: int, is_uncut: bool) -> list[str]
 def _line_rows(line: ShownLine, label: str, columns: int, taken: _Taken) -> list[Row]:
     """The values stand next to the code if those that it needs fit there. Otherwise they stand below it.
 
-    The label stands at the right edge, where there is room for it.
+    The label stands at the right edge if there is room for it, or else above the code.
     """
     code = _code_rows(line, columns)
     rows = [Row(text, Role.CODE) for text in code]
@@ -109,8 +121,9 @@ def _line_rows(line: ShownLine, label: str, columns: int, taken: _Taken) -> list
     for at, (text, role) in enumerate(rows):
         if label and columns_of(text) + label_room <= columns:
             rows[at] = Row(padded(text, min(columns, COLUMNS) - columns_of(label) - 2) + f"  {label}", role)
-            break
-    return rows
+            return rows
+    above = fitted(_INDENT, label, columns) if label else []
+    return [*(Row(text, Role.CODE) for text in above), *rows]
 
 
 def _code_rows(line: ShownLine, columns: int) -> list[str]:
