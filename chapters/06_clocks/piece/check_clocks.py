@@ -234,7 +234,7 @@ def check_compacted_moves_dots_into_the_clock():
         once,
     )
     large = "do you compare counts with `is`? That works only for small numbers. Use `==`."
-    same(alone(compacted, ((X, 300),), [Dot(X, 301)]), Context(((X, 301),)), likely=large)
+    same(alone(compacted, ((X, 30_000),), [Dot(X, 30_001)]), Context(((X, 30_001),)), likely=large)
     for_contexts(compact_like_ours)
 
 

@@ -44,7 +44,7 @@ START = 50_000
 """What the wall clock shows when a node starts. A real one never shows 0."""
 ALIVE, SUSPECTED, FAILED = Belief.ALIVE, Belief.SUSPECT, Belief.FAILED
 GENERATIONS_WITH_IS = "do you compare generations with `is`? That works only for small numbers. Use `==`."
-"""As in a message, int("300") is another object than 300."""
+"""As in a message, int("30000") is another object than 30000."""
 
 
 def detector(heard_ms):
@@ -686,8 +686,8 @@ def check_accused_node_raises_its_heartbeat():
             "Use the higher of the two."
         ),
     )
-    table = table_of_n1(generation=300)
-    table.hear_of_me(Row(N1, int("300"), 4, 0))
+    table = table_of_n1(generation=30000)
+    table.hear_of_me(Row(N1, int("30000"), 4, 0))
     same(sent(table, N1, "heartbeat"), 4, likely=GENERATIONS_WITH_IS)
 
 
@@ -744,9 +744,9 @@ def check_node_denies_that_it_has_left():
             "in a new generation."
         ),
     )
-    table = table_of_n1(generation=300)
-    table.hear_of_me(Row(N1, int("300"), 4, 0, (), True))
-    same(sent(table, N1, "generation"), 301, likely=GENERATIONS_WITH_IS)
+    table = table_of_n1(generation=30000)
+    table.hear_of_me(Row(N1, int("30000"), 4, 0, (), True))
+    same(sent(table, N1, "generation"), 30001, likely=GENERATIONS_WITH_IS)
 
 
 @about("Membership.tick", "Membership.merge")

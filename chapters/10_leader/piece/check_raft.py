@@ -37,7 +37,7 @@ REFUSED = PeerRefused("it", "Busy", "it came back empty")
 
 
 def received(term):
-    """Return a term as it arrives in a message. Above 256, Python makes a new object for an equal number."""
+    """Return a term as it arrives in a message. Python shares only numbers up to 256, or 1,024 since 3.15."""
     return int(str(term))
 
 
@@ -98,7 +98,7 @@ def check_a_node_remembers_its_vote():
 
     Likely: did you write `>=`? Then a node forgets its vote with each message, and can vote twice in a term.
     """
-    for vote, (mine, term) in product((N2, None), ((2, 2), (2, 1), (10, 9), (5, 0), (300, 300))):
+    for vote, (mine, term) in product((N2, None), ((2, 2), (2, 1), (10, 9), (5, 0), (30000, 30000))):
         begin()
         same(call(heard, Ballot(mine, vote), term), Ballot(mine, vote))
 
@@ -293,7 +293,7 @@ def check_a_majority_commits_the_leaders_entry():
     for stored, likely in (([3, 2, 1], every), ([3, 1, 3], ""), ([3, 3, 1, 1], half), ([3, 1, 2, 3, 1], "")):
         log = watch(log_of, 1, 1, 1, name="log")
         same(call(committed, log, 1, stored), reference.committed(log_of(1, 1, 1), 1, stored), likely=likely)
-    got = call(committed, watch(log_of, 300, name="log"), received(300), [1, 1, 0])
+    got = call(committed, watch(log_of, 30000, name="log"), received(30000), [1, 1, 0])
     same(got, 1, likely=saw(got == 0 and committed(log_of(1), 1, [1, 1, 0]) == 1, TERMS_WITH_IS))
 
 
