@@ -116,3 +116,51 @@ def test_a_helper_whose_result_is_stored_comes_before_the_next_lines():
 def test_a_long_line_of_another_function_still_names_it():
     line = ShownLine(number=1, code=("x" * 70,), function="alive", rank=0)
     assert call_rows([ShownCall(0, 0, "", "put", "", (line,))], 80, 2)[0].text.strip() == "(in alive)"
+
+
+def test_two_servers_that_run_the_same_lines_are_one_call(found_in):
+    methods = put("await self.each(self.nodes, self.keep, key, value)")
+    methods += "    async def keep(self, key, value):\n        self.store[key] = value[1:] + value[0]"
+    calls = found_in(methods, WRONG_COPY.replace("at n1", "at n2")).calls
+    assert [call.node for call in calls if call.method == "keep"] == ["n2"]
+
+
+HANDOFF = """    async def keep(self, key, value):
+        self.store[key] = value
+    async def run(self):
+        while True:
+            await self.sleep(20)
+            for key in self.keys_for("n2"):
+                self.send("n2", self.keep, key, self.store[key])
+                del self.store[key]
+    def keys_for(self, peer):
+        return [*self.store]
+"""
+
+
+def test_a_send_that_is_lost_with_the_value_is_shown_from_its_own_turn(found_in):
+    lines = "cut from n1 to n2; wait 50ms; put k milk via n1; wait 90ms; expect k at n2 = milk"
+    found = found_in(put("self.store[key] = value") + HANDOFF, lines)
+    assert "to n2 (lost)" in "".join(code_rows(found, 4))
+    assert {call.at_ms for call in found.calls if call.is_background and not call.is_extra} == {60}
+
+
+def test_a_loop_without_a_turn_shows_its_short_values_first(found_in):
+    methods = put(
+        "rows, name = {'a' * 20: [value] * 9}, 'b'",
+        "for one in [*rows.get(name, ())]:",
+        "    self.store[key] = one",
+    )
+    assert "runs 0 times, with name = 'b'" in "".join(code_rows(found_in(methods, WRONG_COPY)))
+
+
+def test_the_line_that_misses_a_row_of_a_lost_disk_comes_first(found_in):
+    methods = put(
+        "count = self.disk.get('count', 0) + 1",
+        "self.disk['count'] = count",
+        "self.store[key] = value * count",
+    )
+    found = found_in(
+        methods, "put k a via n1; kill n1; restart n1 empty; put k b via n1; expect k at n1 = bb"
+    )
+    assert found.first_line.code[0].startswith("count =")

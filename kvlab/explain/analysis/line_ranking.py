@@ -98,7 +98,8 @@ def _senders(sliced: Slice) -> set[Execution | None]:
         return {one for one in request if one.heard and one.raised is MISSING}
     subject = sliced.subject
     near = (one for one, distance in sliced.distances.items() if distance <= NEAR and not subject.holders)
-    return {one.call.root.origin for one in near if subject.key and one.changes and one.node == subject.node}
+    first_copies = (one for one in near if any(change.old is MISSING for change in one.changes))
+    return {one.call.root.origin for one in first_copies if subject.key and one.node == subject.node}
 
 
 def _is_an_idle_loop(execution: Execution, sliced: Slice, is_dead_code: bool) -> bool:
@@ -127,7 +128,10 @@ def _suspicion(execution: Execution, subject: Subject) -> float:
     texts += [value for one in before if one.enters for value in one.assigned.values()]  # a loop's variables
     signs = (
         (LOSS, any(_loses(execution, value, subject.written) for value in subject.lacking)),
-        (RESET, execution.changes and step.kind is StepKind.RESTART),
+        (
+            RESET,
+            (execution.changes and step.kind is StepKind.RESTART) or _reads_a_lost_row(execution, subject),
+        ),
         (NO_EFFECT, _has_no_effect(execution)),
         (CHANGE, execution.changes),
         (ON_THE_NODE, execution.node == subject.node),
@@ -164,7 +168,9 @@ def _turning_points(distances: Costs, sliced: Slice) -> Iterator[tuple[Execution
 
 
 def _loses(execution: Execution, value: str, written: frozenset[str]) -> bool:
-    """Return whether it takes this value out of a variable, or gets it and chooses another written one."""
+    """Return whether it sends this value in vain, takes it out of a variable, or chooses another one."""
+    if any(not call.handled_by and not call.asked and contains(call.data, value) for call in execution.sent):
+        return True
     pairs = [(change.old, change.new) for change in execution.changes]
     results = [execution.call.result] if execution.statement.kind is StatementKind.RETURN else []
     if execution.assigned and execution.statement.kind is StatementKind.SIMPLE:
@@ -176,6 +182,12 @@ def _loses(execution: Execution, value: str, written: frozenset[str]) -> bool:
     if any(type(leaf) is str and leaf in written for leaf in leaves(results)):
         pairs.append(([local.copy.value for local in execution.used.values()], results))
     return any(contains(old, value) and not contains(new, value) for old, new in pairs)
+
+
+def _reads_a_lost_row(execution: Execution, subject: Subject) -> bool:
+    """Return whether it misses something that a new disk has taken. The key's copy is on other nodes too."""
+    changes = (change for row, change in execution.reads.items() if row.is_saved and row.key != subject.key)
+    return any(one and one.step.kind is StepKind.RESTART and one.new is MISSING for one in changes)
 
 
 def _has_no_effect(execution: Execution) -> bool:

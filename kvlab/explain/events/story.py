@@ -188,12 +188,14 @@ def _verb_and_object(change: Assignment, selection: Selection, request: Request 
         return "set", f"{name_of(change.variable)} to {short(change.new)}"
     if change.new is MISSING:
         return "lose" if change.step.is_start else "delete", name_of(change.variable)
-    values = change.new if isinstance(change.new, tuple) and change.new else (change.new,)
+    values = change.new if isinstance(change.new, tuple) else (change.new,)
     written = request.started.value if request is not None and request.key == name else None
     if written is not None and values == (text_of(written),):
         what = "it"
     else:
-        what = listed(map(short, values)) + ("" if name == selection.key else f" in {key_text(name)}")
+        what = (listed(map(short, values)) if values else "no value") + (
+            "" if name == selection.key else f" in {key_text(name)}"
+        )
     lacking = sorted(selection.lacking) if name == selection.key else []
     lost = [short(one) for one in lacking if is_stored(one, change.old) and one not in values]
     return "store", f"{what} in place of {listed(lost)}" if lost else what

@@ -127,6 +127,8 @@ class ExecutionWords:
         results, outcome = [*values], self.outcome(execution)
         known = operands(first) if first is not execution or not execution.is_later_turn else {}
         needs_all_digits = hides_a_difference(known.values())
+        if _runs_no_turn(execution):  # the small values say which part of a large one is empty
+            known = dict(sorted(known.items(), key=lambda pair: len(self._short(pair[1]))))
         for name, value in sorted(known.items(), key=lambda pair: self._is_obvious(first, *pair)):
             text = (needs_all_digits and as_python(value)) or self._short(value)
             repeats = text == values.get("") or any(result.startswith(name) for result in results)
@@ -148,6 +150,7 @@ class ExecutionWords:
         """A truth value or an error means little without the operands that led to it."""
         returns_a_truth = execution is execution.call.executions[-1] and type(execution.call.result) is bool
         decides = execution.statement.kind is StatementKind.CONDITION or returns_a_truth
+        decides |= _runs_no_turn(execution)
         if not decides and execution.raised is MISSING:
             return 1
         telling = [pair for pair in operands(execution).items() if not self._is_obvious(execution, *pair)]
@@ -230,6 +233,11 @@ def _beginning_of(entries: list[Any], room: int) -> str:
     while len(texts) > 1 and len(", ".join(texts)) > room - len(", ..."):
         texts.pop()
     return f"[{', '.join(texts)}{', ...' if len(texts) < len(entries) else ''}]"
+
+
+def _runs_no_turn(execution: Execution) -> bool:
+    is_a_loop = execution.statement.kind is StatementKind.FOR
+    return is_a_loop and execution.enters is False and not execution.is_later_turn
 
 
 def _assigned_row(statement: SourceStatement) -> ast.expr | None:
