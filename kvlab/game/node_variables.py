@@ -141,5 +141,7 @@ def in_words(value: object) -> str:
 
 
 def with_short_times(text: str) -> str:
-    """Write each time of day as the ms since the start, T+80, as an explanation does."""
-    return re.sub(r"\b\d{13}(\.\d+)?\b", lambda number: time_of_day(float(number[0])) or number[0], text)
+    """Write each time of day as whole ms since the start: T+80. A card has no room for more."""
+    return re.sub(
+        r"\b\d{13}(\.\d+)?\b", lambda number: time_of_day(round(float(number[0]))) or number[0], text
+    )

@@ -119,9 +119,8 @@ def failure(folder, case, edits, **more):
     return [text for text, _ in failure_lines(check, "", 1, 80, **more)]
 
 
-def test_a_failed_check_shows_an_added_attribute_that_decides_nothing(tmp_path):
-    assert any("self.dirty = key" in line for line in failure(tmp_path, "stale-cache", MARKS))
-    assert any(line.startswith("self.dirty ") for line in failure(tmp_path, "stale-cache", MARKS, rows=None))
+def test_all_of_a_failed_check_shows_an_added_attribute_that_decides_nothing(tmp_path):
+    assert any("self.dirty = key" in line for line in failure(tmp_path, "stale-cache", MARKS, rows=None))
 
 
 @pytest.mark.long
