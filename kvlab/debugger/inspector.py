@@ -15,8 +15,9 @@ from kvlab.debugger.view_model import Frame, LineValues, ServerVariables, Variab
 from kvlab.explain.events.event import Event, sentence_of
 from kvlab.explain.events.event_list import MARKED_MAX, EventList
 from kvlab.explain.events.node_state import NodeState
+from kvlab.explain.events.requests import client_names
 from kvlab.explain.events.run_index import Phase, RunIndex, Stop
-from kvlab.explain.events.selection import Recording, client_names, key_of
+from kvlab.explain.events.selection import Recording, key_of
 from kvlab.explain.recording.steps import Execution
 from kvlab.explain.text.executions import ExecutionWords
 from kvlab.explain.text.words import CHARACTERS_MAX, full_text

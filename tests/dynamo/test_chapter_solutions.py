@@ -72,10 +72,10 @@ def test_new_writes_a_step_and_days_that_run_that_file(tmp_path, monkeypatch):
     assert done.output.endswith("  kvlab run 'work/my shop-days/2.scenario' --world sim\n")
     assert kvlab("run", "work/my shop-days/1.scenario", "--world", "sim").exit_code == 0
     failed = kvlab("run", "work/my shop-days/2.scenario", "--world", "sim")
-    assert (failed.exit_code, "  n2 is dead.\n" in failed.output) == (1, True)
+    assert (failed.exit_code, "  n2 is killed.\n" in failed.output) == (1, True)
     assert "self.each(self.replicas(key), self.fetch" in failed.output
     whole = kvlab("run", "work/my shop-days/2.scenario", "--world", "sim", "--all")
-    assert "Lines are in my shop.py" in whole.output
+    assert "Step by step:" in whole.output
 
 
 @pytest.mark.parametrize("there", ["mine.py", "mine-days"])

@@ -229,6 +229,20 @@ MISS = "put k milk via n1; get k via n3; check linearizable"
 LATER = "put k milk via n1; wait 100ms; get k via n1; check linearizable"
 
 CASES = {
+    "a paused node serves a client that has given up": (
+        COPIES,
+        "pause n2; put k old via n2 as ann; put k new via n1 as ann; resume n2; "
+        "wait 20ms; expect k at n1 = new",
+    ),
+    "a paused node answers in time": (
+        COPIES,
+        "pause n2; at 1ms put k milk via n2 as ann; at 90ms resume n2; wait 99ms; expect k at n1 = eggs",
+    ),
+    "a late message meets a dead node": (
+        COPIES,
+        "slow n1 n3 300ms; put k milk via n1; kill n3; wait 400ms; restart n3; expect k at n3 = milk",
+    ),
+    "a value has two spaces": (COPIES, 'put k "a  b" via n1; expect get k via n1 = "a b"'),
     "a read finds a deleted value": (
         COPIES,
         "put k milk via n1; wait 9ms; cut from n1 to n3; del k via n1; get k via n3; check linearizable",

@@ -133,19 +133,35 @@ class Run:
                 value, filter(None, [started.value])
             )
             ends = [one for one in ends if not took or lasts(took, one.at_ms - self.ms)]
-            if is_it and (not result or any(has_ended_as(result, one) for one in ends)):
+            if is_it and (
+                not result
+                or any(has_ended_as(result, one) for one in ends)
+                or self.sends(value, node, result.removeprefix("hears "), took)
+            ):
                 self.request = started
                 return True
         return False
 
     @form(rf"{CLIENT} ((?:gets|hears) .*?) from (n\d+)(?: for ('.*'))?")
     def hears(self, result, node, value):
-        if result == "gets no answer":
-            return not self.now(events.OpEnded, node)
         ops = {one.op for one in self.now(events.OpEnded, node) if has_ended_as(result, one)}
         starts = (one for one in self.events if isinstance(one, events.OpStarted) and one.op in ops)
         self.request = next((one for one in starts if spells(value, filter(None, [one.value]))), None)
         return self.request
+
+    @form(rf"{CLIENT} sends a \w+(?: of ('.*'))? to (n\d+)(?:, and hears (\w+)(?: after ({SPAN}))?)?")
+    def sends(self, value, node, error, took):
+        ops = [
+            op
+            for op in self.report.history
+            if abs(op.start_ms - self.ms) < SLACK_MS and op.session.startswith(node)
+        ]
+        ops = [op for op in ops if not took or lasts(took, op.end_ms - op.start_ms)]
+        return any(spells(value, filter(None, [op.value])) and op.outcome == (error or "ok") for op in ops)
+
+    @form(rf"{CLIENT}'s \w+(?: of ('.*'))? arrives at (n\d+)")
+    def arrives(self, value, node):
+        return any(self.asks(verb, value, node, None, None) for verb in ("reads", "writes"))
 
     @form(r"([\d,]+) (?:other requests|requests for other keys)")
     def other_requests(self, count):
@@ -246,7 +262,7 @@ class Run:
             one.msg in self.drops for one in self.sent(sender, to, method) if one in self.now(events.Sent)
         )
 
-    @form(rf"(n\d+)'s message to ({NODES}) is still on its way at the end")
+    @form(rf"(n\d+)'s message doesn't reach ({NODES}) before the failure")
     def is_in_flight(self, sender, receivers):
         sent = self.now(events.Sent, sender, AT_ONCE_MS)
         late = {one.to for one in sent if self.arrivals.get(one.msg, [math.inf])[0] > self.end_ms - SLACK_MS}

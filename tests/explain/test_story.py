@@ -125,3 +125,11 @@ def test_step_has_its_lines_and_what_it_has_changed(found_in):
     assert keep.text == "n1 to n2, n3 (lost) and n1: keep('k', 'milk'). n1 and n2 store 'milk'."
     assert (keep.node, keep.lines, keep.changed) == ("n1", (4, 8), ("store['k']",))
     assert read.text == "Ben reads at n3. n3 has no copy in `store`."
+
+
+def test_read_of_a_check_does_not_get_the_name_of_a_client_that_reads_just_before(found_in):
+    found = found_in(
+        COPIES, "put k milk as ann; kill n1; restart n1 empty; get k via n1 as ann; check no-lost-writes"
+    )
+    assert "Later, Ben read nothing" in found.headline
+    assert [text.split()[0] for text in story(found)[-2:]] == ["Ann", "Ben"]

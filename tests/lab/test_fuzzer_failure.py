@@ -58,7 +58,7 @@ def test_f_opens_one_board_that_ends_at_the_line_and_esc_returns_to_your_cluster
         await shows(pilot, app, "the fuzzer's run")
         (board,) = [screen.levels for screen in app.screen_stack if isinstance(screen, GameScreen)]
         board.choose("last")
-        assert (board.view().outcome, board.view().picture.ran.line) == ("loss", 6)
+        assert (board.view().outcome, board.view().debugging.frame.line) == ("loss", 6)
         await pilot.press("escape")
         await until(pilot, app, lambda: not isinstance(app.screen, GameScreen), "the cluster")
         await type_line(pilot, "kill n2")

@@ -141,7 +141,9 @@ class Findings:
         starts = [start for start in self.events(events.OpStarted) if _is_start_of(op, start[1])]
         if not starts:
             return []
-        order, started = min(starts, key=lambda start: abs(start[1].at_ms - op.start_ms))
+        order, started = min(
+            starts, key=lambda start: (abs(start[1].at_ms - op.start_ms), bool(start[1].client))
+        )
         return self._steps_that_serve(started, order, self.end)
 
     def steps_of(self, op: Operation | None) -> list[NodeStep]:
@@ -205,6 +207,7 @@ def _is_start_of(op: Operation, started: events.OpStarted) -> bool:
         (started.node, started.key, started.kind) == (node_of(op), op.key, op.verb)
         and started.value == (op.value and op.value[: events.PREVIEW])
         and abs(started.at_ms - op.start_ms) < MARGIN_MS
+        and op.session.partition(" as ")[2] in ("", started.client)
     )
 
 

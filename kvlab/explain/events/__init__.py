@@ -1,7 +1,7 @@
 """The one list of a run's events. A report, `--json` and both debuggers only lay it out.
 
 event_list.py    builds the list from the next four files
-selection.py     chooses the requests, messages and changes
+selection.py     chooses the requests, messages and changes, with requests.py
 node_events.py   turns those into events
 fault_events.py  adds the faults, with link_faults.py
 last_event.py    adds the crash, or the check's look at the servers

@@ -10,8 +10,8 @@ from typing import NamedTuple
 import msgspec
 
 from kvlab.errors import listed
+from kvlab.explain.events.requests import Request
 from kvlab.explain.events.run_index import Stop
-from kvlab.explain.events.selection import Request
 from kvlab.explain.recording.steps import Assignment
 from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN
 from kvlab.explain.text.words import short
@@ -90,7 +90,7 @@ class Event:
 
 def sentence_of(event: Event) -> str:
     """Say all that the row of this event shows."""
-    fates = {Fate.ARRIVES: "", Fate.IN_FLIGHT: " (still on its way at the end)"}
+    fates = {Fate.ARRIVES: "", Fate.IN_FLIGHT: " (not there by the end)"}
     receivers = (
         listed(end.node + fates.get(end.fate, f" ({end.fate})") for end in event.receivers)
         if event.receivers

@@ -12,13 +12,17 @@ from typing import Any, NamedTuple
 from msgspec.structs import asdict, replace
 
 from kvlab.errors import listed
+from kvlab.explain.analysis.contradiction import node_of
 from kvlab.explain.events.event import Event, EventKind
 from kvlab.explain.events.link_faults import link_faults
+from kvlab.explain.events.node_events import error_of, name_of_request
 from kvlab.explain.events.node_state import NodeState, Position
 from kvlab.explain.events.run_index import RunIndex, Stop
 from kvlab.explain.events.selection import Selection
+from kvlab.explain.recording.replay import MARGIN_MS
 from kvlab.explain.recording.steps import CLOCK, StepOrder
 from kvlab.explain.text import times
+from kvlab.explain.text.client_names import has_made
 from kvlab.script import commands as c
 from kvlab.script.noderef import NodeName, Outside, ReplicaOf
 from kvlab.script.step_result import Step
@@ -47,16 +51,35 @@ def fault_events(selection: Selection, index: RunIndex, state: NodeState) -> Ite
         yield Event(EventKind.GAP, older[-1].stop, f"{len(older)} earlier faults", is_in_the_story=True)
         faults = faults[-FAULTS_MAX:]
     yield from faults
+    yield from _held_up(selection, lines, index, state)
     for position, line in lines.items():
         if isinstance(line.command, c.Say):
             yield Event(EventKind.GAP, Stop(index.at(position)), line.command.text)
 
 
+def _held_up(
+    selection: Selection, lines: dict[Position, Step], index: RunIndex, state: NodeState
+) -> Iterator[Event]:
+    """Tell a request to a dead or a paused node as its client has seen it. The node has no step for it."""
+    for op in selection.held_up:
+        assert selection.findings is not None
+        position = next((position for position, line in lines.items() if has_made(line, op)), None)
+        if (
+            position is None
+            and op.start_ms > selection.record.until_ms - 2 * MARGIN_MS
+            and op != selection.findings.wrong
+        ):
+            continue  # it may come right after the failure
+        place = index.at(position or state.position_after(op.start_ms, selection.last_step))
+        sending = f"{selection.findings.people.of(op)} sends a {name_of_request(op)} to {node_of(op)}"
+        yield Event(EventKind.GAP, Stop(place.shifted(1)), sending + error_of(op), is_in_the_story=True)
+
+
 def _lines_run(selection: Selection) -> dict[Position, Step]:
     """Return the scenario's lines by where they begin. The same line may run twice in a millisecond."""
     lines: dict[tuple[float, str], deque[Step]] = defaultdict(deque)
-    for line in selection.record.report.steps:
-        if not line.skipped and not isinstance(line.command, c.Put | c.Get):
+    for line in (selection.findings or selection.record).report.steps:
+        if not line.skipped:
             lines[line.at_ms, str(line.command)].append(line)
     return {
         position: _with_names(same.popleft())

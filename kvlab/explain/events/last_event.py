@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kvlab.explain import violation as v
-from kvlab.explain.analysis.contradiction import node_of
 from kvlab.explain.events.event import Copy, Event, EventKind, copy_text
 from kvlab.explain.events.node_state import NodeState
 from kvlab.explain.events.run_index import RunIndex, Stop
@@ -15,7 +14,7 @@ from kvlab.explain.recording.value_snapshots import MISSING
 
 
 def last_event(recording: Recording, shown: Selection, index: RunIndex, state: NodeState) -> Iterator[Event]:
-    record, findings, found = recording
+    record, _, found = recording
     stop = Stop(index.at(state.position_after(record.until_ms, shown.last_step)).shifted(2))
     if found is None:
         yield from [Event(EventKind.GAP, stop, "now")] if shown.shows_all else ()
@@ -24,9 +23,6 @@ def last_event(recording: Recording, shown: Selection, index: RunIndex, state: N
         raising = (one for one in index.suspects[:1] if one.raised is not MISSING and not crash.is_endless)
         stop = next((Stop(index.after(execution)) for execution in raising), stop)
         yield Event(EventKind.VERDICT, stop, label, crash.node, is_wrong=True, is_in_the_story=True)
-    elif shown.wrong is None and findings and (op := findings.wrong) and op.outcome != "ok":
-        label = f"{findings.people.of(op)} gets no answer from {node_of(op)}"
-        yield Event(EventKind.VERDICT, stop, label, node_of(op), is_wrong=True, is_in_the_story=True)
     elif shown.wrong is None:
         is_local = found.violation.node and not isinstance(found.violation, v.OverBudget | v.TooManyCopies)
         node = found.violation.node if is_local else ""

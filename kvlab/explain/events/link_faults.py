@@ -54,7 +54,7 @@ def link_faults(lines: Sequence[Step], transits: Sequence[Transit], end_ms: floa
         commands = [lines[index].command for index in indexes]
         span_ms = ms, min(until_ms, end_ms)
         hit = network.hit_by(commands, harm, *span_ms)
-        if len(hit) == 1 and hit[0].lost:
+        if len(hit) == 1 and harm in (Harm.ALL_LOST, Harm.SOME_LOST):
             yield _one_is_lost(hit[0])
         elif hit:
             spares_some = harm is Harm.ALL_LOST and network.gets_past(commands, *span_ms)

@@ -7,11 +7,13 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from itertools import groupby
 
+from kvlab.check.history import Operation
 from kvlab.errors import ValueDiffers, listed
 from kvlab.explain.events.event import NO_COPY, Copy, Event, EventKind, Fate, Receiver, copy_text
 from kvlab.explain.events.node_state import NodeState
+from kvlab.explain.events.requests import Request
 from kvlab.explain.events.run_index import Phase, RunIndex, Stop
-from kvlab.explain.events.selection import Request, Selection
+from kvlab.explain.events.selection import Selection
 from kvlab.explain.recording.steps import (
     LABEL,
     Assignment,
@@ -30,6 +32,8 @@ from kvlab.explain.text.words import ROOM, arguments, short, spelled
 from kvlab.text.cells import without_controls
 from kvlab.trace.events import OpEnded
 
+AT_ONCE_MS = 50
+"""What comes later than this isn't told as a part of the same moment."""
 TOLD_MAX = 2
 """Of more requests in a row that the diagram leaves out, it only gives the number."""
 _TO_THE_DEAD = ("receiver down", "no connection")
@@ -78,6 +82,8 @@ class NodeEvents:
         if started.value is not None:
             words += [spelled([started.value]), "to" if with_key else ""]
         words.append(key_text(request.key) if with_key else "")
+        if request.op is not None and request.is_late:
+            return f"{words[0]}'s {name_of_request(request.op)} arrives"
         if started.write is not None and (old := started.write.only_if) is not None:
             words.append(f"if it's {spelled(old) if old else 'missing'}")
         return " ".join(filter(None, words))
@@ -98,7 +104,7 @@ class NodeEvents:
             return f"{len(requests):,} {'other requests' if has_the_key else 'requests for other keys'}"
         (request,) = requests
         asking = self._asking(request, with_key=self._names_keys or request.key != self._shown.key)
-        outcome = f", and {result_of(request.ended)}" if request.ended else ""
+        outcome = answer_of(request)
         return f"{asking} at {request.started.node}{outcome}"
 
     def _replicas(self) -> Iterator[Event]:
@@ -133,7 +139,7 @@ class NodeEvents:
         )
         if ended is None or request.end is None or request.end.order.step > self._shown.last_step:
             return
-        label = f"{client} {result_of(ended)}"
+        label = f"{client} {'no longer waits for the answer' if request.is_abandoned else result_of(ended)}"
         last = first.call.executions[-1] if first else None
         last = last if last and last.end_step is steps[-1] and last.raised is MISSING else None
         stop = Stop(self._index.at(request.end)._replace(execution=last))
@@ -295,7 +301,7 @@ class NodeEvents:
         elif step.kind is StepKind.BACKGROUND:
             label = f"{step.node}, in the background: {method}"
         else:
-            label = f"{step.node} goes on with {method}"
+            label = f"{step.node} runs {method}"
         return Event(EventKind.WORK, stop, label, step.node, group=step, is_a_start=step.is_start)
 
     def _looked_at(self, step: NodeStep, key: str, stop: Stop) -> list[Copy]:
@@ -317,6 +323,33 @@ class NodeEvents:
     def _first_line(self, step: NodeStep) -> Execution | None:
         executions = self._index.by_step.get(step.index, ())
         return next((one for one in executions if one.call.step is step and one.call.has_its_start), None)
+
+
+def name_of_request(op: Operation) -> str:
+    if op.value is None:
+        return "read" if op.kind == "get" else "delete"
+    return f"write of {spelled([op.value])}"
+
+
+def answer_of(request: Request) -> str:
+    """Return how the sentence about a request goes on: ", and hears ok after 200 ms"."""
+    if request.is_late:
+        return ""
+    if request.op is not None and request.is_abandoned:
+        return error_of(request.op)
+    return (
+        f", and {result_of(request.ended)}{_after(request.ended.at_ms - request.start.ms)}"
+        if request.ended
+        else ""
+    )
+
+
+def error_of(op: Operation) -> str:
+    return "" if op.outcome == "ok" else f", and hears {op.outcome}{_after(op.end_ms - op.start_ms)}"
+
+
+def _after(took_ms: float) -> str:
+    return f" after {times.spoken(took_ms)}" if took_ms >= AT_ONCE_MS else ""
 
 
 def result_of(ended: OpEnded) -> str:

@@ -6,7 +6,6 @@ import math
 from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
-from dataclasses import dataclass, field
 from itertools import groupby, islice
 from typing import NamedTuple
 
@@ -16,6 +15,7 @@ from kvlab.explain.analysis.contradiction import value_of
 from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.counterexample import Counterexample
 from kvlab.explain.events.node_state import Position
+from kvlab.explain.events.requests import Request, client_names, match_operations, positions_in, requests_in
 from kvlab.explain.recording.record import Record
 from kvlab.explain.recording.steps import (
     LABEL,
@@ -23,7 +23,6 @@ from kvlab.explain.recording.steps import (
     CallMessage,
     Execution,
     NodeStep,
-    StepKind,
     Transit,
     Variable,
 )
@@ -35,8 +34,6 @@ from kvlab.trace import events
 
 REQUESTS_MAX = 8
 """Of a failure: how many of the key's last ones we show, besides those that it needs."""
-CLIENTS_NAMED = 20
-"""For how many of the key's last requests we look up the client in the scenario."""
 MESSAGES_MAX = 5
 """For each request: the first broadcasts, besides those that change a copy or run a marked line."""
 BACKGROUND_CHANGES_MAX, BACKGROUND_LOSSES_MAX = 12, 2
@@ -55,28 +52,6 @@ class Recording(NamedTuple):
     """None unless it fails."""
 
 
-@dataclass(eq=False)
-class Request:
-    started: events.OpStarted
-    start: Position
-    steps: list[NodeStep] = field(default_factory=list)
-    """Those of its `put` or `get`. There are none if kvlab has answered in place of the method."""
-    ended: events.OpEnded | None = None
-    end: Position | None = None
-
-    @property
-    def key(self) -> str:
-        return text_of(self.started.key)
-
-    @property
-    def is_a_read(self) -> bool:
-        return self.started.kind == "get"
-
-    @property
-    def is_ok(self) -> bool:
-        return self.ended is not None and self.ended.outcome == "ok"
-
-
 class Selection:
     """`key` is the one in question. With `shows_all`, each request is shown, whatever its key."""
 
@@ -93,6 +68,11 @@ class Selection:
         self.all_requests = [
             one for one in requests_in(self.record) if one.start.order.step <= self.last_step
         ]
+        self.findings = findings
+        held_up = match_operations(self.all_requests, findings.report.history if findings else ())
+        held_up = [op for op in held_up if text_of(op.key) == key and op.start_ms <= self.record.until_ms]
+        self.held_up = sorted(held_up, key=lambda op: op.start_ms)[-REQUESTS_MAX:]
+        """The key's last operations that have met a dead or a paused node."""
         self._by_op: dict[str, list[Request]] = defaultdict(list)
         for request in self.all_requests:
             self._by_op[request.started.op].append(request)
@@ -269,44 +249,6 @@ def key_of(recording: Recording) -> str:
     return next((one.key for one in reversed(requests_in(record)) if one.started.op == op), "")
 
 
-def positions_in(record: Record) -> Iterator[tuple[Position, events.AnyEvent]]:
-    """Yield each event, with the position right after it."""
-    for count, (order, event) in enumerate(record.events, start=1):
-        yield Position(event.at_ms, order, count), event
-
-
-def requests_in(record: Record) -> list[Request]:
-    firsts: dict[tuple[str, str], list[NodeStep]] = defaultdict(list)
-    for step in record.steps:
-        if step.kind is StepKind.CALLED and not (step.trigger or step.earlier or step.origin):
-            firsts[step.node, step.op].append(step)
-    requests, waiting = [], dict[tuple[str, str], Request]()
-    for position, event in positions_in(record):
-        if isinstance(event, events.OpStarted):
-            later = (step for step in firsts[event.node, event.op] if step.index > position.order.step)
-            first = next(later, None)
-            requests.append(Request(event, position, [*first.with_later()] if first else []))
-            waiting[event.node, event.op] = requests[-1]
-        elif isinstance(event, events.OpEnded) and (request := waiting.pop((event.node, event.op), None)):
-            request.ended, request.end = event, position
-    return requests
-
-
-def client_names(record: Record, findings: Findings | None) -> dict[str, str]:
-    """Return the name of the client of each operation that has one."""
-    names = {}
-    for _, event in record.events:
-        if isinstance(event, events.OpStarted):
-            is_named = event.client and not OF_AN_OPERATION.fullmatch(event.client)
-            made_up = findings.people.made_up.get(event.node, "") if findings else ""
-            names[str(event.op)] = (event.client if is_named else made_up).capitalize()
-    if findings is not None:
-        ops = [op for op in findings.report.history if findings.is_followed(op.key)][-CLIENTS_NAMED:]
-        for op in (*ops, *findings.ops):
-            names |= {step.op: findings.people.of(op) for step in findings.begun_for(op)[:1]}
-    return names
-
-
 def _values_in_question(
     violation: v.Violation | None, findings: Findings | None
 ) -> tuple[set[str], set[str]]:
@@ -326,7 +268,7 @@ def _without_repeated_reads(requests: Sequence[Request]) -> Iterator[Request]:
     """A check often reads at each server in turn. The first of those reads stands for all that agree."""
 
     def answer(request: Request) -> object:
-        if not request.is_a_read or request.ended is None:
+        if not request.is_a_read or request.ended is None or request.is_late:
             return request
         client = "" if OF_AN_OPERATION.fullmatch(request.started.client) else request.started.client
         return client, request.key, request.ended.outcome, request.ended.values

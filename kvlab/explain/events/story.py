@@ -16,8 +16,9 @@ from kvlab.errors import listed
 from kvlab.explain.counterexample import RunStep, SceneEvent
 from kvlab.explain.events.event import Event, EventKind, Fate, sentence_of
 from kvlab.explain.events.event_list import EventList
-from kvlab.explain.events.node_events import result_of
-from kvlab.explain.events.selection import Request, Selection
+from kvlab.explain.events.node_events import AT_ONCE_MS, answer_of
+from kvlab.explain.events.requests import Request
+from kvlab.explain.events.selection import Selection
 from kvlab.explain.recording.replay import MARGIN_MS
 from kvlab.explain.recording.steps import LABEL, Assignment, StepKind
 from kvlab.explain.recording.value_snapshots import MISSING, is_stored
@@ -25,9 +26,6 @@ from kvlab.explain.text import times
 from kvlab.explain.text.executions import AGE_SHOWN_FROM_MS
 from kvlab.explain.text.violations import key_text
 from kvlab.explain.text.words import name_of, short, spelled
-
-AT_ONCE_MS = 50
-"""What comes later than this isn't told as a part of the same moment."""
 
 
 @dataclass
@@ -79,14 +77,15 @@ class _Story:
     def add(self, event: Event) -> None:
         request, is_needed = event.request, event.request in self._selection.in_the_headline
         match event.kind:
-            case EventKind.REQUEST:
-                self._begin(_Passage(event, sentence_of(event), is_needed, request))
-            case EventKind.REPLY if request is not None:
+            case EventKind.REQUEST if request is not None:
+                error = answer_of(request) if request.is_abandoned else ""
+                self._begin(_Passage(event, f"{event.label} at {event.node}{error}.", is_needed, request))
+            case EventKind.REPLY if request is not None and not request.is_abandoned:
                 self._add_answer(event, request, is_needed)
             case EventKind.MESSAGE if request is not None and is_needed and not request.is_a_read:
                 waiting = [one.node for one in event.receivers if one.fate is Fate.IN_FLIGHT]
                 if waiting and request is not self._selection.wrong:  # the run ends with that one
-                    text = f"{event.node}'s message to {listed(waiting)} is still on its way at the end."
+                    text = f"{event.node}'s message doesn't reach {listed(waiting, 'or')} before the failure."
                     self.passages.append(_Passage(event, text))
             case EventKind.ANSWER if event.is_in_the_story:
                 text = f"On {event.node}, {event.label}."
@@ -108,12 +107,9 @@ class _Story:
         return passage
 
     def _add_answer(self, event: Event, request: Request, is_needed: bool) -> None:
-        assert request.ended is not None
-        if self._open is not None and self._open.request is request:
+        if self._open is not None and self._open.request is request and not request.is_late:
             self._open.has_the_answer = True
-            took_ms = event.ms - request.start.ms
-            after = f" after {times.spoken(took_ms)}" if took_ms >= AT_ONCE_MS else ""
-            self._open.text = f"{self._open.text.removesuffix('.')}, and {result_of(request.ended)}{after}."
+            self._open.text = f"{self._open.text.removesuffix('.')}{answer_of(request)}."
         else:
             value = request.started.value
             of = "" if value is None else f" for {spelled([value])}"
@@ -124,15 +120,16 @@ class _Story:
             )
 
     def _passage_for(self, change: Assignment, event: Event) -> _Passage:
-        """A change belongs to its request or its restart, if it follows at once. Others share a passage."""
+        """A change belongs to its request or its restart, if it follows at once. Equal ones are told once."""
         last, step = self._open, change.step
         if last is not None and step.ms - last.ms < AT_ONCE_MS:
             is_its_request = last.request is not None and last.request is self._selection.request_of(step)
             is_its_restart = step.is_start and last.event.kind is EventKind.FAULT
+            is_alike = not last.text and last.changes[0].new == change.new
             is_again = any(
                 (one.step.node, one.variable) == (step.node, change.variable) for one in last.changes
             )
-            if (is_its_request or is_its_restart or not last.text) and not is_again:
+            if (is_its_request or is_its_restart or is_alike) and not is_again:
                 return last
         return self._begin(_Passage(event, is_needed=step.kind is StepKind.ROT))
 
@@ -176,6 +173,8 @@ def _about_changes(
     nodes: dict[tuple[str, str], set[str]] = defaultdict(set)
     for change in changes:
         nodes[_verb_and_object(change, selection, request)].add(change.step.node)
+    if len(selection.record.watches) == 1:  # there, it goes without saying
+        nodes.pop(("store", "it"), None)
     for (verb, what), those in nodes.items():
         yield f"{listed(sorted(those))} {verb}{'' if len(those) > 1 else 's'} {what}."
 

@@ -57,14 +57,15 @@ class ClientNames:
 
     def given_name(self, op: Operation) -> str:
         """With `chance=named`, the history has no names. Then look for the operation's line."""
-        if client := op.session.partition(" as ")[2]:
+        client = op.session.partition(" as ")[2]
+        if client or self._replay.config.chance != "named":
             return client
-        lines = [line for line in self._replay.report.steps if _ran(line, op)]
+        lines = [line for line in self._replay.report.steps if has_made(line, op)]
         nearest = min(lines, key=lambda line: abs(line.at_ms - op.start_ms), default=None)
         return "" if nearest is None else self._name_in(nearest.command)
 
 
-def _ran(line: Step, op: Operation) -> bool:
+def has_made(line: Step, op: Operation) -> bool:
     """Return whether this line of the scenario has made this operation."""
     command = line.command.command if isinstance(line.command, Begin) else line.command
     if not isinstance(command, Put | Get | Delete) or isinstance(command, Get) != (op.kind == "get"):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from enum import Enum, auto
 from typing import NamedTuple
 
@@ -36,8 +37,8 @@ def time_text(ms: float) -> str:
 
 
 def wrapped_to(text: str, columns: int, most: int | None, start: str = "") -> list[str]:
-    words = without_controls(text).split()
-    lines = filled(words, columns, start, " " * columns_of(start)) if words else []
+    words = re.sub(r"\s*\n\s*", " ", without_controls(text).strip()).split(" ")  # a value may have two spaces
+    lines = filled(words, columns, start, " " * columns_of(start)) if any(words) else []
     if most is None or len(lines) <= most:
         return lines
     return [*lines[: most - 1], beginning(lines[most - 1], columns - len(CUT)) + CUT]
