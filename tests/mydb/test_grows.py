@@ -95,8 +95,8 @@ def test_the_report_of_a_lost_empty_string_names_no_server_that_lacks_it(tmp_pat
     piece = edited(GROWS.project.step, reuses_a_dot, tmp_path)
     (check,) = run_checks(GROWS.project, piece, only=["deletes_what_was_seen"])
     report = " ".join(line for line, _ in counterexample_lines(check, 200, 40))
-    assert "Ann hears ok from n1 for ''." in report
-    assert "It's in `store`" not in report
+    assert "Ann writes '' at n1, and hears ok." in report
+    assert "store it" not in report.partition("Ann writes ''")[2]
 
 
 @pytest.mark.long
