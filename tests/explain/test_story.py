@@ -133,3 +133,20 @@ def test_read_of_a_check_does_not_get_the_name_of_a_client_that_reads_just_befor
     )
     assert "Later, Ben read nothing" in found.headline
     assert [text.split()[0] for text in story(found)[-2:]] == ["Ann", "Ben"]
+
+
+def test_narration_is_a_step_and_the_very_last_fault_is_told(found_in):
+    found = found_in(COPIES, "say Watch n1!; put k milk; wait 9ms; skew n2 -1s; expect k at n1 = eggs")
+    assert (found.steps[0].text, story(found)[-1]) == ("Watch n1!", "n2's clock is a second behind.")
+
+
+def test_write_of_a_long_value_that_times_out_is_told_once(found_in):
+    found = found_in(COPIES, f"kill n2; kill n3; put k {'x' * 900} via n1 within 60ms; expect result = ok")
+    assert " ".join(story(found)).count("hears unknown after 60 ms") == len(story(found)[1:]) == 1
+
+
+def test_write_that_a_paused_node_answers_just_too_late_gets_no_ok(found_in):
+    alone = COPIES.replace("self.majority(self.keep, ", "self.keep(")
+    found = found_in(alone, "pause n2; put k milk via n2; resume n2; wait 9ms; expect k at n2 = eggs")
+    assert "hears ok" not in str([found.events, found.steps])
+    assert "no longer waits" in str(found.steps)
