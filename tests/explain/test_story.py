@@ -136,8 +136,8 @@ def test_read_of_a_check_does_not_get_the_name_of_a_client_that_reads_just_befor
 
 
 def test_narration_is_a_step_and_the_very_last_fault_is_told(found_in):
-    found = found_in(COPIES, "say Watch n1!; put k milk; wait 9ms; skew n2 -1s; expect k at n1 = eggs")
-    assert (found.steps[0].text, story(found)[-1]) == ("Watch n1!", "n2's clock is a second behind.")
+    found = found_in(COPIES, "say Watch!; put k milk; wait 9ms; skew n2 -1s; expect k at n1 = eggs")
+    assert (found.steps[0].text, story(found)[-1]) == ("Watch!", "n2's clock is a second behind.")
 
 
 def test_write_of_a_long_value_that_times_out_is_told_once(found_in):
