@@ -80,7 +80,7 @@ def test_a_failure_is_drawn_into_the_editor_and_its_slider_moves(browser: Browse
     browser.says(".kv-said", "is next")
     browser.click(".kv-milestone button")
     browser.says(".kv-sequence", "carts: gone")
-    browser.says(".kv-editor", "uses self.carts = {}")
+    browser.says(".kv-editor .kv-inline-value", "{}")
     browser.click(".kv-is-request .kv-sequence-event")
     browser.says(".kv-editor", "value = 'milk'")
     assert browser.run(f"return ({CAN_INTERRUPT})(args[0])", solution_text(9))
