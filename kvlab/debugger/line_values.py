@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import ast
 from collections.abc import Collection, Iterator, Mapping
 
 from kvlab.debugger.view_model import LineValues
 from kvlab.explain.recording.source_index import SourceStatement
 from kvlab.explain.recording.steps import Call, Execution
+from kvlab.explain.recording.value_snapshots import MISSING
 from kvlab.explain.text.executions import ExecutionWords
 from kvlab.explain.text.words import short
 from kvlab.text.cells import without_controls
@@ -100,4 +102,8 @@ def locals_after(current: Execution) -> Mapping[str, object]:
         for name, local in execution.used.items():
             values[name] = local.copy.value
         values |= execution.assigned | execution.aliased
+        match execution.statement.parts:
+            case [ast.Delete(targets)] if execution.raised is MISSING:
+                deleted = {target.id for target in targets if isinstance(target, ast.Name)}
+                values = {name: value for name, value in values.items() if name not in deleted}
     return values

@@ -5,9 +5,11 @@ import gc
 import msgspec
 import pytest
 
+from kvlab.debugger.line_values import locals_after
 from kvlab.explain import violation as v
 from kvlab.explain.analysis.line_ranking import Earlier
 from kvlab.explain.counterexample import Counterexample, NoteKind
+from kvlab.explain.pipeline import replay_of
 from kvlab.explain.recording import record, replay
 from kvlab.explain.text.report import report_rows
 from kvlab.world.print_capture import without_await_warnings
@@ -429,3 +431,9 @@ def test_a_change_in_a_long_list_names_its_index(found_in):
         "put k milk via n1; expect get k via n1 = milk",
     )
     assert values(shown(found)["self.slots[len(value) * 30] = value.upper()"])["self.slots[120]"] == "'MILK'"
+
+
+def test_a_debugger_lists_no_local_variable_that_was_deleted(scenario_of):
+    record = replay_of(scenario_of(COPIES + "        del value", STALE)).record
+    deleting = next(one for one in record.log.executions if one.statement.line == 9)
+    assert locals_after(deleting) == {"key": "k"}

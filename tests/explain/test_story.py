@@ -150,3 +150,9 @@ def test_write_that_a_paused_node_answers_just_too_late_gets_no_ok(found_in):
     found = found_in(alone, "pause n2; put k milk via n2; resume n2; wait 9ms; expect k at n2 = eggs")
     assert "hears ok" not in str([found.events, found.steps])
     assert "no longer waits" in str(found.steps)
+
+
+def test_story_of_a_crash_knows_that_a_client_has_given_up(found_in):
+    lines = "pause n2; put k milk via n2; resume n2; wait 9ms; get k via n1"
+    told = " ".join(story(found_in(COPIES.replace("self.store.get(key)", "1 / 0"), lines)))
+    assert ("hears unknown" in told, "hears ok" in told) == (True, False)

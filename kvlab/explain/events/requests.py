@@ -36,7 +36,7 @@ class Request:
     ended: events.OpEnded | None = None
     end: Position | None = None
     op: Operation | None = None
-    """What its client has seen. None if the run has no history."""
+    """What its client has seen. None if a crash has come before that."""
 
     @property
     def key(self) -> str:
@@ -116,7 +116,8 @@ def match_operations(requests: Sequence[Request], history: Sequence[Operation]) 
         same = waiting[started.node, started.key, started.kind, started.value]
         begun = same[: bisect(same, started.at_ms + MARGIN_MS, key=lambda op: op.start_ms)]
         answered = [op for op in begun if abs(op.end_ms - end_ms) < MARGIN_MS and request.ends_like(op)]
-        if ops := answered or [op for op in begun if op.outcome != "ok" or request.end is None]:
+        goes_on = [op for op in begun if request.end is None and op.end_ms >= started.at_ms]
+        if ops := answered or goes_on or [op for op in begun if op.outcome == "unknown"]:
             request.op = ops[0] if answered else ops[-1]
             same.remove(request.op)
     late = [request.op for request in requests if request.op and request.is_late]

@@ -24,6 +24,7 @@ from kvlab.explain.recording.relevant_steps import Focus, Save
 from kvlab.script.commands import Wait
 from kvlab.script.parse import Scenario
 from kvlab.script.run import Report, run_scenario
+from kvlab.script.session import ScriptSession
 from kvlab.script.step_result import Step
 from kvlab.trace.events import AnyEvent, Said
 from kvlab.usercode.loop_guard import Guard
@@ -52,7 +53,7 @@ class Reported(NamedTuple):
 
 
 class Replay(NamedTuple):
-    """After a `crash`, the report has only the lines that ran."""
+    """After a `crash`, the report has only the lines and operations that have ended."""
 
     scenario: Scenario
     config: ClusterConfig
@@ -163,9 +164,11 @@ def run_world(
     """Run up to the first crash, or to the end of the record."""
     lines_done: list[Step] = []
     events: list[AnyEvent] = []
+    session, history = ScriptSession(world), list[Operation]()
 
     def stop() -> None:
         if not task.cancelling():
+            history.extend(session.history)  # an operation that we cancel has no real outcome
             task.cancel()
 
     def watch(event: AnyEvent) -> None:
@@ -175,7 +178,7 @@ def run_world(
 
     async def main() -> Report:
         async with world:
-            report = await run_scenario(scenario, world, watch=lines_done.append)
+            report = await run_scenario(scenario, world, watch=lines_done.append, session=session)
             if afterwards is not None:
                 await afterwards()
             return report
@@ -198,7 +201,9 @@ def run_world(
     try:
         ended = _Ended(world.run(task), events, was_stopped=False)
     except asyncio.CancelledError:
-        ended = _Ended(Report(tuple(lines_done), 0, world.at_ms()), events, was_stopped=True)
+        ended = _Ended(
+            Report(tuple(lines_done), 0, world.at_ms(), history=tuple(history)), events, was_stopped=True
+        )
     finally:
         sys.settrace(tracer)
         sys.breakpointhook = breakpointhook
