@@ -218,9 +218,7 @@ def test_value_in_words(value, words):
 
 
 def test_only_a_time_of_day_gets_short():
-    assert (
-        with_short_times("1192320000080.25, 1192319999000, 9192320000080") == "T+80.25, T-1000, 9192320000080"
-    )
+    assert with_short_times("1192320000080.25, 1192319999000, 9192320000080") == "T+80, T-1000, 9192320000080"
 
 
 def test_words_of_the_code_have_their_kinds(tmp_path):
