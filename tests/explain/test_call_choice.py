@@ -164,3 +164,20 @@ def test_the_line_that_misses_a_row_of_a_lost_disk_comes_first(found_in):
         methods, "put k a via n1; kill n1; restart n1 empty; put k b via n1; expect k at n1 = bb"
     )
     assert found.first_line.code[0].startswith("count =")
+
+
+def test_a_read_that_has_found_the_value_and_repairs_nothing_is_shown(found_in):
+    methods = """
+    async def put(self, key, value):
+        await self.call(self.me, self.keep, key, value)
+    async def keep(self, key, value):
+        self.store[key] = value
+    async def fetch(self, key):
+        return self.store.get(key, "")
+    async def get(self, key):
+        answers = await self.each(self.nodes, self.fetch, key)
+        newest = max(answers.values())
+        return newest
+    """
+    found = found_in(methods, "put k eggs via n2; put k milk via n1; get k via n3; expect k at n2 = milk")
+    assert "newest = max(answers.values())" in shown(found)
