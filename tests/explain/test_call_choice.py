@@ -166,7 +166,7 @@ def test_the_line_that_misses_a_row_of_a_lost_disk_comes_first(found_in):
     assert found.first_line.code[0].startswith("count =")
 
 
-def test_a_read_that_has_found_the_value_and_repairs_nothing_is_shown(found_in):
+def test_a_read_that_has_found_the_value_and_repairs_nothing_comes_first(found_in):
     methods = """
     async def put(self, key, value):
         await self.call(self.me, self.keep, key, value)
@@ -180,4 +180,4 @@ def test_a_read_that_has_found_the_value_and_repairs_nothing_is_shown(found_in):
         return newest
     """
     found = found_in(methods, "put k eggs via n2; put k milk via n1; get k via n3; expect k at n2 = milk")
-    assert "newest = max(answers.values())" in shown(found)
+    assert found.first_line.function == "get"
