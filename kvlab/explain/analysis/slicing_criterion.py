@@ -325,7 +325,9 @@ def _requests_for(record: Record, subject: Subject, violation: v.Violation) -> I
             is_of_a_holder = execution.node in subject.holders and execution.step.ms >= subject.since_ms
             if isinstance(violation, v.WrongCopy) and is_of_a_holder and execution.reads:
                 yield Dependence(execution, LAST_WRITE)
-    for call in record.log.calls if isinstance(violation, v.WrongCopy) else ():
+    if not isinstance(violation, v.WrongCopy):
+        return
+    for call in record.log.calls:
         is_the_last_read = call.serves_a_client and call.function.name == "get" and [call.step.op] == ops[-1:]
         if is_the_last_read and any(contains(call.result, value) for value in subject.lacking):
             yield from (Dependence(one, 0) for one in call.executions)  # it could have repaired the copy

@@ -97,7 +97,9 @@ class _Story:
                 self._begin(_Passage(event, sentence_of(event)))
             case EventKind.GAP | EventKind.VERDICT if event.is_in_the_story:
                 self._begin(_Passage(event, sentence_of(event)))
-        for change in event.changes if self._selection.knows_the_copies else ():
+        if not self._selection.knows_the_copies:
+            return
+        for change in event.changes:
             if change.variable.place == "store" or change.variable == LABEL:
                 self._passage_for(change, event).changes.append(change)
 
