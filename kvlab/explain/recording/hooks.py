@@ -37,6 +37,7 @@ from kvlab.explain.recording.steps import (
     Variable,
 )
 from kvlab.messages import NodeId
+from kvlab.trace.events import AnyEvent, MessageDropped, NodeKilled
 from kvlab.usercode.loop_guard import Endless, Guard
 from kvlab.world.sim import SimWorld
 
@@ -346,6 +347,17 @@ class RecordedWorld(SimWorld):
         self._host_class = cast("Any", partial(RecordedHost, record=record))
         self.watchdog = Guard(NodeHost.files_of(config), error=Endless, tick_s=guard_tick_s)
         self.watch(record.hear)
+        self.watch(self._note_unread_messages)
+
+    def _note_unread_messages(self, event: AnyEvent) -> None:
+        """A kill loses what waits in a paused node's sockets. As with real sockets, no event reports that."""
+        if not isinstance(event, NodeKilled) or event.node not in self.network.lives:
+            return
+        for transit in filter(None, map(self._record.transits.get, self.network.unread(event.node))):
+            sent = transit.sent
+            transit.lost = MessageDropped(
+                event.at_ms, sent.node, sent.msg, sent.to, sent.kind, "receiver down"
+            )
 
     async def rot(self, node: str, key: Key) -> None:
         """This changes a store, though no method of its node runs."""

@@ -51,6 +51,22 @@ def test_message_that_is_still_on_its_way_at_the_end_has_no_arrival():
     assert (fates(run.row("keep")), cells(run.row("keep"))) == ({"n2": "in flight"}, {})
 
 
+@pytest.mark.parametrize(
+    ("then", "fate"),
+    [
+        ("kill n2", "lost"),
+        ("kill n2\nrestart n2", "lost"),
+        ("blackout n2", "lost"),
+        ("resume n2\nwait 1ms\nkill n2", "late"),
+        ("kill n3", "in flight"),
+        ("resume n2\nkill n3", "late"),
+    ],
+)
+def test_message_that_waits_at_a_paused_server_is_lost_when_that_one_dies(then, fate):
+    lines = f"pause n2\nput cart milk via n1\nwait 90ms\n{then}\nexpect get cart via n1 = eggs"
+    assert fates(Run.of(lines, SENDS).row("keep(")) == {"n2": fate}
+
+
 def test_loop_over_the_peers_is_one_row_and_further_rounds_are_a_gap():
     rounds = "for turn in range(7):\n            for peer in self.peers: self.send(peer, self.note, turn)"
     edits = {next(iter(SENDS)): rounds, "unused(self)": "note(self, turn)"}
