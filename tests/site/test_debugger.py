@@ -95,6 +95,12 @@ def test_first_screen_has_few_words_the_picture_and_the_marked_line_with_its_val
     expect(page.locator("kv-exercise u")).to_have_count(0)
 
 
+def test_value_keeps_both_of_its_spaces(opened):
+    page = fail(opened, text=RIGHT.replace("return value", "return value and f'{value}  x'"))
+    for kind in ".kv-run-headline", ".kv-sequence-label", ".kv-editor .kv-inline-value":
+        assert "  x'" in "".join(page.locator(kind).all_inner_texts()), kind
+
+
 def test_slider_diagram_and_method_lead_to_their_lines_by_keyboard(page):
     slider, variables = page.get_by_role("slider"), page.locator(".kv-variables")
     slider.press("Home")

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 from rich.cells import cell_len, set_cell_size
 
 CUT = "… (v: all)"
@@ -21,13 +23,14 @@ def short_ms(ms: float) -> str:
 
 
 def wrapped(text: str, width: int) -> list[str]:
-    """Split a text into lines of this width, between words."""
+    """Split a text into lines of this width, between words. Two spaces stay two, as in a value."""
     lines = [""]
-    for word in text.split():
-        if lines[-1] and cell_len(lines[-1]) + 1 + cell_len(word) > width:
+    for space, word in re.findall(r"(\s*)(\S+)", text):
+        gap = " " if space.strip(" ") else space  # a line break or a tab is one space
+        if lines[-1] and cell_len(lines[-1] + gap + word) > width:
             lines.append(word)
         else:
-            lines[-1] += f" {word}" if lines[-1] else word
+            lines[-1] += gap + word if lines[-1] else word
     return lines
 
 
