@@ -431,6 +431,20 @@ CASES = {
         "deliver forget from n1 to n2; deliver forget from n3 to n2; expect get k via n2 = bread",
     ),
     "gossip keeps a dead node alive": (GOSSIP, "wait 100ms; kill n3; wait 800ms; expect n1 sees n3 = failed"),
+    "a node gets no more gossip from a peer": (
+        GOSSIP.replace(", *self.heard]", "]"),
+        "slow n3 n1 50ms; wait 300ms; cut from n3 to n1; wait 900ms; expect n1 sees n3 = alive",
+    ),
+    "a node never gets gossip from a peer": (
+        GOSSIP.replace("peer in self.peers", "peer in self.peers[1:]"),
+        "wait 600ms; expect n1 sees n3 = alive",
+    ),
+    "a node ignores the answers of a peer": (
+        GOSSIP.replace(
+            "for peer in self.peers: self.send(peer,", "if self.me == 'n1': await self.call('n3',"
+        ),
+        "wait 700ms; expect n1 sees n3 = alive",
+    ),
     "a day passes": (
         AT_N1,
         "put k milk via n2; hold keep from n2 as h; put k eggs via n2; pause n3; wait 1440m; resume n3; "

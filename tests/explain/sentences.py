@@ -251,6 +251,19 @@ class Run:
         arrivals = (ms for one in sent for ms in self.arrivals.get(one.msg, [])[1 if again else 0 :])
         return any(abs(ms - self.ms) < SLACK_MS for ms in arrivals)
 
+    def arrivals_ms(self, sender, to, method=""):
+        arrivals = (ms for one in self.sent(sender, to, method) for ms in self.arrivals.get(one.msg, []))
+        return [ms for ms in arrivals if ms <= self.end_ms]
+
+    @form(r"(n\d+) gets its last message from (n\d+): (?:the answer to )?`?(\w+).*")
+    def gets_the_last(self, node, sender, method):
+        last_ms = max(self.arrivals_ms(sender, node))
+        return abs(last_ms - self.ms) < SLACK_MS and last_ms in self.arrivals_ms(sender, node, method)
+
+    @form(r"(n\d+) has had no message from (n\d+)")
+    def gets_none(self, node, sender):
+        return not self.arrivals_ms(sender, node)
+
     @form(r"On n\d+, (\w+) raises .*")
     def raises(self, method):
         """A node's answer to itself has no event, so only the golden stories check more of this."""

@@ -10,6 +10,7 @@ from itertools import pairwise
 
 from kvlab.explain.events.event import Event, EventKind
 from kvlab.explain.events.fault_events import fault_events
+from kvlab.explain.events.last_contact import last_contact
 from kvlab.explain.events.last_event import last_event
 from kvlab.explain.events.node_events import NodeEvents
 from kvlab.explain.events.node_state import NodeState
@@ -45,6 +46,7 @@ class EventList:
         )
         of_the_nodes = NodeEvents(selection, index, state)
         events = [*of_the_nodes, *fault_events(selection, index, state)]
+        events += last_contact(recording, selection, index, state)
         events += last_event(recording, selection, index, state)
         events += _longest_wait(events, selection, index, state) if recording.found else []
         self.stops = {

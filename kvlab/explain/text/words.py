@@ -94,8 +94,8 @@ def call_as_python(call: Call) -> str | None:
     return call_text(call, as_python) if is_known and as_python(call.arguments) else None
 
 
-def arguments(values: tuple[Any, ...], room: int) -> str:
-    return f"({short(values[0], room)})" if len(values) == 1 else short(values, room)
+def arguments(values: tuple[Any, ...], room: int, about: frozenset[str] = frozenset()) -> str:
+    return f"({short(values[0], room, about)})" if len(values) == 1 else short(values, room, about)
 
 
 def fits(value: Any, room: int) -> bool:
