@@ -4,7 +4,7 @@ import ast
 
 import pytest
 
-from kvlab.explain.counterexample import ShownCall, ShownLine
+from kvlab.explain.counterexample import NamedValue, ShownCall, ShownLine
 from kvlab.explain.text.call_rows import call_rows
 from tests.explain.small import shown, values
 
@@ -116,6 +116,13 @@ def test_a_helper_whose_result_is_stored_comes_before_the_next_lines():
 def test_a_long_line_of_another_function_still_names_it():
     line = ShownLine(number=1, code=("x" * 70,), function="alive", rank=0)
     assert call_rows([ShownCall(0, 0, "", "put", "", (line,))], 80, 2)[0].text.strip() == "(in alive)"
+
+
+def test_a_name_stays_in_the_row_of_its_value():
+    used = tuple(NamedValue(name * 26, "1500", is_operand=True) for name in "ab")
+    line = ShownLine(number=1, code=("x" * 70,), outcome="False", values=used, needs=2, rank=0)
+    rows = call_rows([ShownCall(0, 0, "", "", "", (line,))], 80, 3)
+    assert rows[-1].text.strip() == f"{'b' * 26} = 1500"
 
 
 def test_two_servers_that_run_the_same_lines_are_one_call(found_in):

@@ -16,7 +16,7 @@ CODE_ROWS, VALUE_ROWS = 4, 3
 """The most rows for one statement, and for its values."""
 ARROW, _INDENT = "-> ", " " * 7
 _BELOW = f"{_INDENT}  {ARROW}"
-_WORD = re.compile(r"""(?:'(?:\\.|[^'\\])*'|"(?:\\.|[^"\\])*"|: |\S)+""")
+_WORD = re.compile(r"""(?:'(?:\\.|[^'\\])*'|"(?:\\.|[^"\\])*"|: | = |\S)+""")
 """What stays in one row: Python allows no line break inside a string."""
 
 
