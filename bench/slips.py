@@ -1,4 +1,4 @@
-"""One-line mistakes in chapters 6 to 9, each in a line that its milestone adds. They are model-written."""
+"""One-line mistakes in our files, each made at the milestone that needs the line. They are model-written."""
 
 from __future__ import annotations
 
@@ -27,12 +27,16 @@ class Slip(NamedTuple):
 
 
 SLIPS = (
+    Slip(1, 1, "self.store[key] = value", "stored = value"),
+    Slip(5, 4, "self.ask(R, self.fetch, key)", "self.each(self.replicas(key), self.fetch, key, need=1)"),
+    Slip(6, 2, 'self.disk["count", key] = count', "self.count = count"),
     Slip(6, 2, "dot = (self.me, count)", "dot = (key, count)"),
     Slip(6, 2, "self.disk.get(key, EMPTY)[0] | version[0]", "version[0]"),
     Slip(6, 3, "kept.update(siblings)", "kept = siblings"),
     Slip(6, 3, "merged(*answers.values())", "merged(list(answers.values())[0])"),
     Slip(6, 5, "count <= context.get(node, 0)", "count > context.get(node, 0)"),
     Slip(6, 5, "if has_seen(seen, dot)", "if has_seen(context, dot)"),
+    Slip(6, 5, "kept.keys() - siblings.keys()", "siblings.keys() - kept.keys()"),
     Slip(6, 6, "context = joined(context, seen)", "joined(context, seen)"),
     Slip(6, 6, "in b.items()", "in a.items()"),
     Slip(6, 13, "or dot in dots", "and dot in dots"),

@@ -6,7 +6,7 @@ import pytest
 
 from kvlab.explain.counterexample import NamedValue, ShownCall, ShownLine
 from kvlab.explain.text.call_rows import call_rows
-from tests.explain.small import shown, values
+from tests.explain.small import COPIES, shown, values
 
 GET = """
     async def get(self, key):
@@ -188,3 +188,16 @@ def test_a_read_that_has_found_the_value_and_repairs_nothing_comes_first(found_i
     """
     found = found_in(methods, "put k eggs via n2; put k milk via n1; get k via n3; expect k at n2 = milk")
     assert found.first_line.function == "get"
+
+
+def test_a_request_for_another_key_is_no_reason_for_an_old_copy(found_in):
+    methods = COPIES + "    async def delete(self, key):\n        return bool(self.store.pop(key, None))"
+    lines = "put k eggs via n1; wait 9ms; cut from n1 to n2; put k milk via n1; put j x via n2; del j via n2"
+    found = found_in(methods, f"{lines}; get k via n2; check linearizable")
+    assert "delete" not in [call.method for call in found.calls if not call.is_extra]
+
+
+def test_what_a_start_sets_is_shown_only_if_the_failure_depends_on_it(found_in):
+    start = "    def __init__(self):\n        self.ring = sorted(self.nodes)\n        self.end = 1 + 1"
+    lines = shown(found_in(put("self.store[key] = value[: self.end]") + start, WRONG_COPY))
+    assert ("self.end = 1 + 1" in lines, "self.ring = sorted(self.nodes)" in lines) == (True, False)

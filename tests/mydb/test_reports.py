@@ -138,6 +138,14 @@ def test_a_value_that_was_written_twice_leads_to_the_write_that_the_node_has_mis
     assert any(slip in row for row in report(check))
 
 
+def test_the_finale_begins_at_the_counter_that_a_new_disk_resets(tmp_path):
+    of = task(10)
+    (piece := tmp_path / of.piece).write_text(of.starter_text)
+    first = of.milestones[0]
+    check = PartRunner(of, piece, 1, of.starter_text).explained(Part(first.check, first.name, ""))
+    assert check.failure.counterexample.first_line.code[0].startswith("count = self.disk.get(")
+
+
 def ranks_in(check):
     return {line.code[0]: line.rank for call in check.failure.counterexample.calls for line in call.lines}
 

@@ -42,8 +42,9 @@ LATE_MS = 20
 """From which age on a message is late."""
 DEAD_STORE = -1.0
 """The cost of a statement that throws a value away, in place of PLUMBING."""
-RESET, LOSS, NO_EFFECT, CHANGE, ON_THE_NODE, NAMES_THE_NODE = 4.0, 3.0, 1.0, 1.0, 1.0, 0.25
-TOO_EARLY, OTHER_PEER, DELEGATES, BEGINS_A_TURN = -2.0, -2.0, -2.0, -1.0
+LOST_ROW, RESET, LOSS = 5.0, 4.0, 3.0
+NO_EFFECT, CHANGE, ON_THE_NODE, NAMES_THE_NODE = 1.0, 1.0, 1.0, 0.25
+TOO_EARLY, OTHER_PEER, DELEGATES = -2.0, -2.0, -2.0
 """What each sign in `_suspicion` takes off the cost."""
 NEW_ROLE, REFUSAL, LATE_MESSAGE, GOES_BACK, ANSWER = 4.0, 4.0, 4.0, 2.0, 2.0
 """What each turning point takes off the cost of the lines that lead to it in its block."""
@@ -74,7 +75,8 @@ def costs_of(log: ExecutionLog, sliced: Slice, familiarity: Mapping[SourceStatem
     distances = dict(sliced.distances)
     for one, distance in sliced.distances.items():
         for other in one.call.executions[max(0, one.place - NEIGHBORS) : one.place + NEIGHBORS + 1]:
-            distances[other] = min(distances.get(other, math.inf), distance + NEIGHBOR)
+            if not (other.changes and other.step.kind is StepKind.FIRST_START):  # such as the ring's tokens
+                distances[other] = min(distances.get(other, math.inf), distance + NEIGHBOR)
     plainness = {statement: _plainness(statement) for statement in log.source.statements}
     plainness |= {statement: DEAD_STORE for statement in dead_stores(log) if familiarity[statement] < 1}
     points: dict[NodeStep, list[tuple[int, float]]] = defaultdict(list)
@@ -128,17 +130,14 @@ def _suspicion(execution: Execution, subject: Subject) -> float:
     texts += [value for one in before if one.enters for value in one.assigned.values()]  # a loop's variables
     signs = (
         (LOSS, any(_loses(execution, value, subject.written) for value in subject.lacking)),
-        (
-            RESET,
-            (execution.changes and step.kind is StepKind.RESTART) or _reads_a_lost_row(execution, subject),
-        ),
+        (LOST_ROW, _reads_a_lost_row(execution, subject)),
+        (RESET, execution.changes and step.kind is StepKind.RESTART),
         (NO_EFFECT, _has_no_effect(execution)),
         (CHANGE, execution.changes),
         (ON_THE_NODE, execution.node == subject.node),
         (NAMES_THE_NODE, (subject.peer or subject.node) in texts),
         (TOO_EARLY, step.ms < subject.since_ms or (step.ms == 0 and not step.op)),
         (OTHER_PEER, step.node in subject.holders and any(one in arguments for one in subject.holders)),
-        (BEGINS_A_TURN, execution.statement.kind is StatementKind.FOR and execution.enters),
         (DELEGATES, any(not call.function.is_plain for call in execution.callees)),
     )
     return sum(weight for weight, holds in signs if holds)

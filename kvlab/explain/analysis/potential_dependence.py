@@ -22,12 +22,13 @@ from kvlab.explain.recording.value_snapshots import MISSING
 
 EXECUTIONS_SEARCHED = 400
 """How many executions of one statement we look at, from the last one backward."""
-OTHER_KEY, OTHER_NODE, BEFORE_THE_WRITE = 4, 3, 3
+OTHER_KEY, OTHER_NODE, BEFORE_THE_WRITE = 6, 3, 3
 NO_HOLDER, NO_HOLDER_IN_A_REQUEST, BEFORE_A_RESTART, NOTHING_TO_DO = 4, 1, 3, 1
 """How much each hint adds to the doubt."""
 BLOCKED_MS = 1000
 """From how long on a wait counts as the reason why a function has done nothing."""
 DOUBT_MAX = 6
+"""From this doubt on, an execution explains no attribute."""
 LOOK_BACK = 6
 """How many executions before a statement may say which peer it is about."""
 

@@ -244,7 +244,7 @@ def _wrong_copies(
                 contains(change.old, one) for one in subject.lacking
             )
             if change is not None and change.by is not None:
-                is_the_harm = has_lost_a_value or row.key in evicted or _removes_too_much(change, violation)
+                is_the_harm = has_lost_a_value or row.key in evicted
                 if is_the_harm or not subject.holders:  # otherwise, what matters is a copy that never came
                     yield Dependence(change.by, 0 if is_the_harm else OLD_COPY)
             missing_change = OLD_COPY + MISSING_CHANGE if has_lost_a_value or evicted else MISSING_CHANGE
@@ -288,14 +288,7 @@ def _rows_in_question(
         evicted = violation.evicted if isinstance(violation, v.WrongEviction) else ()
         return [Variable("store", one) for one in (key, *evicted)]
     rows = [row for row in latest if row.place == "store"]
-    last = nlargest(1, rows, lambda row: latest[row].index)
-    removed = (row for row in rows if _removes_too_much(latest[row], violation))
-    return last + nlargest(1, removed, lambda row: latest[row].index)
-
-
-def _removes_too_much(change: Assignment, violation: v.Violation) -> bool:
-    has_too_few = isinstance(violation, v.WrongKeyCount) and violation.found < violation.expected
-    return has_too_few and change.new is MISSING
+    return nlargest(1, rows, lambda row: latest[row].index)
 
 
 def _of_the_history(record: Record, findings: Findings) -> Iterator[Dependence]:
