@@ -15,7 +15,7 @@ from kvlab.debugger.view_model import Frame, LineValues, ServerVariables, Variab
 from kvlab.explain.events.event import Event, sentence_of
 from kvlab.explain.events.event_list import MARKED_MAX, EventList
 from kvlab.explain.events.node_state import NodeState
-from kvlab.explain.events.requests import client_names
+from kvlab.explain.events.request_clients import client_names
 from kvlab.explain.events.run_index import Phase, RunIndex, Stop
 from kvlab.explain.events.selection import Recording, key_of
 from kvlab.explain.recording.steps import Execution

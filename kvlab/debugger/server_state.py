@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from kvlab.debugger.view_model import Server
 from kvlab.explain.events.event import copy_text
-from kvlab.explain.events.node_state import NodeState, Position
+from kvlab.explain.events.node_state import NodeState
 from kvlab.explain.events.run_index import Place
 from kvlab.explain.recording.record import Record
-from kvlab.explain.recording.steps import LABEL, Variable
+from kvlab.explain.recording.steps import LABEL, Position, Variable
 from kvlab.explain.recording.value_snapshots import MISSING
 from kvlab.text.cells import without_controls
 from kvlab.trace import events

@@ -13,7 +13,7 @@ from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.analysis.line_ranking import MOVED, Earlier, costs_of, familiarity_of
 from kvlab.explain.analysis.slicing_criterion import slice_of
 from kvlab.explain.counterexample import Note, NoteKind, ShownCall, ShownLine
-from kvlab.explain.events.requests import client_names
+from kvlab.explain.events.request_clients import client_names
 from kvlab.explain.recording.record import Record
 from kvlab.explain.recording.source_index import SourceStatement, StatementKind
 from kvlab.explain.recording.steps import Call, CallEnd, Execution, NodeStep, StepKind

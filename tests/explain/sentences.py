@@ -159,7 +159,7 @@ class Run:
         ops = [op for op in ops if not took or lasts(took, op.end_ms - op.start_ms)]
         return any(spells(value, filter(None, [op.value])) and op.outcome == (error or "ok") for op in ops)
 
-    @form(rf"{CLIENT}'s \w+(?: of ('.*'))? arrives at (n\d+)")
+    @form(rf"{CLIENT}'s \w+(?: of ('.*'))?(?: (?:of|to) \S+)? arrives at (n\d+)")
     def arrives(self, value, node):
         return any(self.asks(verb, value, node, None, None) for verb in ("reads", "writes"))
 
@@ -245,7 +245,7 @@ class Run:
         messages = (one for one in self.events if isinstance(one, events.Sent))
         return [one for one in messages if (one.node, one.to) == (sender, to) and one.kind.startswith(method)]
 
-    @form(rf"(n\d+) gets `(\w+)` from (n\d+)( again)?(?:, sent ({SPAN}) ago)?")
+    @form(rf"(n\d+) gets (?:the answer to )?`(\w+)` from (n\d+)( again)?(?:, sent ({SPAN}) ago)?")
     def gets(self, node, method, sender, again, age):
         sent = [one for one in self.sent(sender, node, method) if not age or lasts(age, self.ms - one.at_ms)]
         arrivals = (ms for one in sent for ms in self.arrivals.get(one.msg, [])[1 if again else 0 :])
@@ -275,9 +275,9 @@ class Run:
             one.msg in self.drops for one in self.sent(sender, to, method) if one in self.now(events.Sent)
         )
 
-    @form(rf"(n\d+)'s message doesn't reach ({NODES}) before the failure")
-    def is_in_flight(self, sender, receivers):
-        sent = self.now(events.Sent, sender, AT_ONCE_MS)
+    @form(rf"(n\d+)'s (\w+)\(.*\) doesn't reach ({NODES}) before the failure")
+    def is_in_flight(self, sender, method, receivers):
+        sent = [one for one in self.now(events.Sent, sender, AT_ONCE_MS) if one.kind == method]
         late = {one.to for one in sent if self.arrivals.get(one.msg, [math.inf])[0] > self.end_ms - SLACK_MS}
         return {*nodes_in(receivers)} <= late
 

@@ -67,6 +67,8 @@ def test_many_reads_that_agree_do_not_push_a_write_out(found_in):
         ("kill n3; restart n3; kill k#2", "n3 restarts. n2 is killed."),
         ("kill n3; restart n3; kill n3", "n3 restarts. n3 is killed."),
         ("kill n2; restart k#2 empty", "n2 restarts with an empty disk. n2 loses store['k']."),
+        ("pause n3; wait 1ms; kill n3; restart n3", "n3 is paused. n3 is killed. n3 restarts."),
+        ("pause n3; resume n3; kill n3; restart n3", "n3 is paused. n3 goes on. n3 restarts."),
         ("blackout n3; restart n3", "n3 loses power. n3 restarts."),
         (
             "kill n3; get k via n1; restart n3",
@@ -156,3 +158,30 @@ def test_story_of_a_crash_knows_that_a_client_has_given_up(found_in):
     lines = "pause n2; put k milk via n2; resume n2; wait 9ms; get k via n1"
     told = " ".join(story(found_in(COPIES.replace("self.store.get(key)", "1 / 0"), lines)))
     assert ("hears unknown" in told, "hears ok" in told) == (True, False)
+
+
+COUNTS_READS = COPIES.replace("return self.store.get(key)", "return next(self.numbers)") + (
+    "    def __init__(self):\n        self.numbers = iter('123')"
+)
+
+
+@pytest.mark.parametrize("second", ["Ann", "Ben"])
+def test_read_that_has_waited_at_a_paused_node_is_not_taken_for_the_next_one(found_in, second):
+    lines = f"pause n2; get k via n2 as ann; resume n2; get k via n2 as {second.lower()}; check linearizable"
+    found = found_in(COUNTS_READS, lines)
+    assert story(found)[-2:] == ["Ann's read arrives at n2.", f"{second} reads at n2, and gets '2'."]
+    assert "gets '1'" not in str(found.steps)
+
+
+def test_late_request_for_another_key_names_it(found_in):
+    lines = "pause n2; at 0ms put j tea via n2 as ann; at 90ms resume n2; put k tea; expect k at n1 = eggs"
+    assert "Ann's write of 'tea' to j arrives at n2." in story(found_in(COPIES, lines))
+
+
+def test_copy_that_comes_from_an_answer_says_so(found_in):
+    methods = COPIES.replace(
+        "return self.store.get(key)", "self.store[key] = await self.call('n1', self.read, key)"
+    )
+    methods += "    async def read(self, key):\n        return 'tea'"
+    found = found_in(methods, "slow n1 n2 90ms; get k via n2; expect k at n2 = eggs")
+    assert "n2 gets the answer to `read` from n1, sent 9" in " ".join(story(found))

@@ -65,7 +65,7 @@ def refined(violation: v.Violation, findings: Findings) -> v.Violation:
 
 
 def _no_answer(findings: Findings, op: Operation) -> v.NoAnswer | None:
-    if (served := findings.served(op)) is None:
+    if (served := findings.served(op)) is None or served.ended is None:
         return None
     return v.NoAnswer(
         key=v.text(op.key),

@@ -25,11 +25,11 @@ class Contradiction(NamedTuple):
 
 
 def contradiction_in(scenario: Scenario, report: Report) -> Contradiction:
-    history = {_identity(op): op for op in report.history}
+    history = {identity(op): op for op in report.history}
 
     def as_it_ended(op: Operation) -> Operation:
         """A checker may have called an operation unknown, because it hadn't ended at some moment."""
-        return history.get(_identity(op), op) if op.outcome == "unknown" else op
+        return history.get(identity(op), op) if op.outcome == "unknown" else op
 
     wrong, key = wrong_operation(scenario, report), key_in_question(scenario, report)
     missed = _missed_sibling(report, wrong, failed_condition(scenario, report)) or _missed(report, key, wrong)
@@ -68,7 +68,8 @@ def node_of(op: Operation) -> str:
     return op.session.partition(" ")[0]
 
 
-def _identity(op: Operation) -> tuple[object, ...]:
+def identity(op: Operation) -> tuple[object, ...]:
+    """Return what stays the same if a checker calls the operation unknown."""
     return op.kind, op.key, op.value, op.session, op.start_ms
 
 

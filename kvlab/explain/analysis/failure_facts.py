@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, TypeVar
 
 from kvlab.check.history import Operation
 from kvlab.design.disk.serialize import text_of
@@ -11,11 +11,12 @@ from kvlab.explain.analysis.contradiction import (
     Contradiction,
     contradiction_in,
     failed_condition,
-    node_of,
+    identity,
     value_of,
 )
 from kvlab.explain.analysis.net_changes import net_changes
 from kvlab.explain.recording.replay import MARGIN_MS, Replay
+from kvlab.explain.recording.requests import Request, requests_in
 from kvlab.explain.recording.steps import (
     CLOCK,
     Assignment,
@@ -37,14 +38,6 @@ Variables = dict[Variable, Any]
 Stop = events.NodeKilled | events.NodeDied | events.NodeLeft
 
 
-class Served(NamedTuple):
-    """How a node has answered a client. There are no steps if kvlab has answered in place of the method."""
-
-    order: StepOrder
-    ended: events.OpEnded
-    steps: list[NodeStep]
-
-
 class Findings:
     """All times end with the failure: the wrong answer, the crash, or else the end of the run."""
 
@@ -53,6 +46,7 @@ class Findings:
         self.nodes = [*self.record.watches]
 
         # The operations.
+        self.requests = requests_in(self.record)
         self.crash = next(self.events(events.NodeFault), None)
         contradiction = Contradiction(replay.followed or b"")
         if not self.crash and replay.followed is None:
@@ -118,46 +112,15 @@ class Findings:
                 stops.pop(event.node, None)
         return stops
 
-    def served(self, op: Operation) -> Served | None:
-        """Return how its node has answered an operation. None if it hasn't, as far as the record goes.
+    def request_for(self, op: Operation | None) -> Request | None:
+        """Return None if the operation hasn't reached its node, as far as the record goes."""
+        same = [one for one in self.requests if op and one.op and identity(one.op) == identity(op)]
+        return max(same, key=lambda one: (one.op is op, one.op == op), default=None)
 
-        An Operation doesn't have the name that its events have. So we find those by what it asked, and when.
-        """
-        starts = [start for start in self.events(events.OpStarted) if _is_start_of(op, start[1])]
-        ends = [end for end in self.events(events.OpEnded) if _is_end_of(op, end[1])]
-        pairs = [
-            (abs(started.at_ms - op.start_ms) + abs(ended.at_ms - op.end_ms), start, end, ended)
-            for end, ended in reversed(ends)
-            for start, started in reversed(starts)
-            if started.op == ended.op and start <= end
-        ]
-        if not pairs:
-            return None
-        _, start, end, ended = min(pairs, key=lambda pair: pair[0])  # with `inbox`, several are very near
-        return Served(end, ended, self._steps_that_serve(ended, start, end))
-
-    def begun_for(self, op: Operation) -> list[NodeStep]:
-        """Return the steps of an operation's method, even if that hasn't ended."""
-        starts = [start for start in self.events(events.OpStarted) if _is_start_of(op, start[1])]
-        if not starts:
-            return []
-        order, started = min(
-            starts, key=lambda start: (abs(start[1].at_ms - op.start_ms), bool(start[1].client))
-        )
-        return self._steps_that_serve(started, order, self.end)
-
-    def steps_of(self, op: Operation | None) -> list[NodeStep]:
-        served = op and self.served(op)
-        return served.steps if served else []
-
-    def _steps_that_serve(
-        self, op: events.OpStarted | events.OpEnded, start: StepOrder, end: StepOrder
-    ) -> list[NodeStep]:
-        for step in self.record.steps[start.step + 1 : end.step + 1]:
-            is_first = step.kind is StepKind.CALLED and not step.trigger and not step.earlier
-            if is_first and (step.node, step.op) == (op.node, op.op):
-                return [*step.with_later()]
-        return []
+    def served(self, op: Operation | None) -> Request | None:
+        """Return the request of an operation, if its client has heard the node's answer."""
+        request = self.request_for(op)
+        return request if request and request.ended and not request.is_abandoned else None
 
     def events(self, kind: type[E]) -> Iterator[tuple[StepOrder, E]]:
         return ((order, event) for order, event in self.record.events if isinstance(event, kind))
@@ -174,7 +137,8 @@ class Findings:
             steps = [step for step in self.record.steps[: order.step + 1] if step.node == fault.node]
             steps.sort(key=lambda step: (step.last_index, -step.index))  # it may have called its own node
         else:
-            steps = self.steps_of(self.wrong)
+            served = self.served(self.wrong)
+            steps = served.steps if served else []
         return steps[-1] if steps else None
 
     def _may_have_it(self, change: Assignment) -> bool:
@@ -200,20 +164,3 @@ class Findings:
             if had_it and not contains(change.new, self.value):
                 drops.append(change)
         return drops
-
-
-def _is_start_of(op: Operation, started: events.OpStarted) -> bool:
-    return (
-        (started.node, started.key, started.kind) == (node_of(op), op.key, op.verb)
-        and started.value == (op.value and op.value[: events.PREVIEW])
-        and abs(started.at_ms - op.start_ms) < MARGIN_MS
-        and op.session.partition(" as ")[2] in ("", started.client)
-    )
-
-
-def _is_end_of(op: Operation, ended: events.OpEnded) -> bool:
-    return (
-        (ended.node, ended.key, ended.kind) == (node_of(op), op.key, op.verb)
-        and abs(ended.at_ms - op.end_ms) < MARGIN_MS
-        and (op.kind != "get" or ended.values == events.preview(op.found))
-    )

@@ -327,7 +327,8 @@ def _requests_for(record: Record, subject: Subject, violation: v.Violation) -> I
 
 
 def _call_for(record: Record, findings: Findings, op: Operation | None) -> Call | None:
-    steps = (findings.steps_of(op) or findings.begun_for(op)) if op else []
+    request = findings.request_for(op)
+    steps = request.steps if request and request.start.order <= findings.end else []
     return next((call for call in record.log.calls if call.step is steps[0]), None) if steps else None
 
 

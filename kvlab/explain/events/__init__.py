@@ -1,7 +1,7 @@
 """The one list of a run's events. A report, `--json` and both debuggers only lay it out.
 
 event_list.py    builds the list from the next five files
-selection.py     chooses the requests, messages and changes, with requests.py
+selection.py     chooses the requests, messages and changes. request_clients.py names their clients
 node_events.py   turns those into events
 fault_events.py  adds the faults, with link_faults.py
 last_contact.py  adds the last message of a peer that a node believes to be dead

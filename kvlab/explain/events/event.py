@@ -10,8 +10,8 @@ from typing import NamedTuple
 import msgspec
 
 from kvlab.errors import listed
-from kvlab.explain.events.requests import Request
 from kvlab.explain.events.run_index import Stop
+from kvlab.explain.recording.requests import Request
 from kvlab.explain.recording.steps import Assignment
 from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN
 from kvlab.explain.text.words import short

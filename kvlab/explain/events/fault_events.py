@@ -16,11 +16,11 @@ from kvlab.explain.analysis.contradiction import node_of
 from kvlab.explain.events.event import Event, EventKind
 from kvlab.explain.events.link_faults import link_faults
 from kvlab.explain.events.node_events import error_of, name_of_request
-from kvlab.explain.events.node_state import NodeState, Position
+from kvlab.explain.events.node_state import NodeState
 from kvlab.explain.events.run_index import RunIndex, Stop
 from kvlab.explain.events.selection import Selection
 from kvlab.explain.recording.replay import MARGIN_MS
-from kvlab.explain.recording.steps import CLOCK, StepOrder
+from kvlab.explain.recording.steps import CLOCK, Position, StepOrder
 from kvlab.explain.text import times
 from kvlab.explain.text.client_names import has_made
 from kvlab.script import commands as c
@@ -38,7 +38,8 @@ class _Fault(NamedTuple):
     words: str
     of_several: str = ""
     """The words after the names of several nodes."""
-    is_a_kill: bool = False
+    is_implied_by_a_restart: bool = False
+    """A kill is, unless its node was paused. Then it costs the messages that wait there."""
     is_a_restart: bool = False
 
 
@@ -109,11 +110,10 @@ def _of_servers(selection: Selection, lines: dict[Position, Step], index: RunInd
 
     faults = [*_faults(selection, lines)]
     restarts = {(one.node, moment(one)): at for at, one in enumerate(faults) if one.is_a_restart}
-    # A restart at once says enough about its kill.
     told = (
         one
         for at, one in enumerate(faults)
-        if not one.is_a_kill or restarts.get((one.node, moment(one)), 0) <= at
+        if not one.is_implied_by_a_restart or restarts.get((one.node, moment(one)), 0) <= at
     )
     for _, group in groupby(told, lambda fault: (moment(fault), fault.of_several or fault)):
         *_, last = together = [*group]
@@ -126,6 +126,7 @@ def _of_servers(selection: Selection, lines: dict[Position, Step], index: RunInd
 
 def _faults(selection: Selection, lines: dict[Position, Step]) -> Iterator[_Fault]:
     members, has_begun, is_split = set[str](), False, False
+    paused: set[str] = set()
     disks: dict[str, str] = {}  # for the next start of each node
     for position, event in selection.up_to_the_end():
         fault = partial(_Fault, position, event.node)
@@ -138,11 +139,12 @@ def _faults(selection: Selection, lines: dict[Position, Step]) -> Iterator[_Faul
             case events.NodeKilled(power=True):
                 yield fault("loses power", "lose power")
             case events.NodeKilled():
-                yield fault("is killed", "are killed", is_a_kill=True)
+                yield fault("is killed", "are killed", is_implied_by_a_restart=event.node not in paused)
             case events.NodeDied():
                 yield fault("stops", "stop")
             case events.NodeStarting() if event.node in members:
                 disk = disks.pop(event.node, "")
+                paused.discard(event.node)
                 yield fault(f"restarts{disk}", "" if disk else "restart", is_a_restart=True)
             case events.NodeStarting():
                 members.add(event.node)
@@ -151,8 +153,10 @@ def _faults(selection: Selection, lines: dict[Position, Step]) -> Iterator[_Faul
                 members.discard(event.node)
                 yield fault("is removed", "are removed")
             case events.NodePaused():
+                paused.add(event.node)
                 yield fault("is paused", "are paused")
             case events.NodeResumed():
+                paused.discard(event.node)
                 yield fault("goes on", "go on")
             case events.Partitioned(groups=groups) if len(groups) > 1:
                 yield fault(_cut(sorted(groups, key=len), is_split))

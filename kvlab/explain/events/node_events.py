@@ -8,12 +8,13 @@ from collections.abc import Iterator, Sequence
 from itertools import groupby
 
 from kvlab.check.history import Operation
+from kvlab.design.disk.serialize import text_of
 from kvlab.errors import ValueDiffers, listed
 from kvlab.explain.events.event import NO_COPY, Copy, Event, EventKind, Fate, Receiver, copy_text
 from kvlab.explain.events.node_state import NodeState
-from kvlab.explain.events.requests import Request
 from kvlab.explain.events.run_index import Phase, RunIndex, Stop
 from kvlab.explain.events.selection import Selection
+from kvlab.explain.recording.requests import Request
 from kvlab.explain.recording.steps import (
     LABEL,
     Assignment,
@@ -83,7 +84,7 @@ class NodeEvents:
             words += [spelled([started.value]), "to" if with_key else ""]
         words.append(key_text(request.key) if with_key else "")
         if request.op is not None and request.is_late:
-            return f"{words[0]}'s {name_of_request(request.op)} arrives"
+            return f"{words[0]}'s {name_of_request(request.op, with_key=with_key)} arrives"
         if started.write is not None and (old := started.write.only_if) is not None:
             words.append(f"if it's {spelled(old) if old else 'missing'}")
         return " ".join(filter(None, words))
@@ -325,10 +326,11 @@ class NodeEvents:
         return next((one for one in executions if one.call.step is step and one.call.has_its_start), None)
 
 
-def name_of_request(op: Operation) -> str:
+def name_of_request(op: Operation, *, with_key: bool = False) -> str:
+    key = key_text(text_of(op.key))
     if op.value is None:
-        return "read" if op.kind == "get" else "delete"
-    return f"write of {spelled([op.value])}"
+        return f"{'read' if op.kind == 'get' else 'delete'}{f' of {key}' if with_key else ''}"
+    return f"write of {spelled([op.value])}{f' to {key}' if with_key else ''}"
 
 
 def answer_of(request: Request) -> str:

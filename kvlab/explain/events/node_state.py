@@ -9,18 +9,9 @@ from typing import NamedTuple
 
 from kvlab.explain.analysis.failure_facts import Stop, Variables
 from kvlab.explain.recording.record import Record
-from kvlab.explain.recording.steps import CLOCK, Execution, NodeStep, StepOrder
+from kvlab.explain.recording.steps import CLOCK, Execution, NodeStep, Position, StepOrder
 from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN
 from kvlab.trace import events
-
-
-class Position(NamedTuple):
-    """How far a run has come. Many events, such as two kills, can have the same time and order."""
-
-    ms: float
-    order: StepOrder
-    events: int
-    """How many events of the record have happened."""
 
 
 class Moment(NamedTuple):

@@ -9,10 +9,10 @@ from itertools import accumulate
 from typing import NamedTuple
 
 from kvlab.explain.counterexample import Counterexample, ShownCall, ShownLine
-from kvlab.explain.events.node_state import Moment, NodeState, Position
+from kvlab.explain.events.node_state import Moment, NodeState
 from kvlab.explain.recording.record import Record
 from kvlab.explain.recording.source_index import Function
-from kvlab.explain.recording.steps import Call, Execution, NodeStep, StepOrder
+from kvlab.explain.recording.steps import Call, Execution, NodeStep, Position, StepOrder
 from kvlab.explain.text.executions import ExecutionWords
 
 TURNS_COMPARED = 200

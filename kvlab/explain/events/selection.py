@@ -9,20 +9,22 @@ from collections.abc import Collection, Iterator, Sequence
 from itertools import groupby, islice
 from typing import NamedTuple
 
+from kvlab.check.history import Operation
 from kvlab.design.disk.serialize import text_of
 from kvlab.explain import violation as v
 from kvlab.explain.analysis.contradiction import value_of
 from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.counterexample import Counterexample
-from kvlab.explain.events.node_state import Position
-from kvlab.explain.events.requests import Request, client_names, match_operations, positions_in, requests_in
+from kvlab.explain.events.request_clients import client_names
 from kvlab.explain.recording.record import Record
+from kvlab.explain.recording.requests import Request, positions_in, requests_in
 from kvlab.explain.recording.steps import (
     LABEL,
     Assignment,
     CallMessage,
     Execution,
     NodeStep,
+    Position,
     Transit,
     Variable,
 )
@@ -65,11 +67,10 @@ class Selection:
         self.transits: dict[CallMessage, list[Transit]] = defaultdict(list)
         for transit in self.record.transits.values():
             self.transits[transit.message].append(transit)
-        self.all_requests = [
-            one for one in requests_in(self.record) if one.start.order.step <= self.last_step
-        ]
+        requests = findings.requests if findings else requests_in(self.record)
+        self.all_requests = [one for one in requests if one.start.order.step <= self.last_step]
         self.findings = findings
-        held_up = match_operations(self.all_requests, findings.report.history if findings else ())
+        held_up = _held_up(self.all_requests, findings.report.history if findings else ())
         held_up = [op for op in held_up if text_of(op.key) == key and op.start_ms <= self.record.until_ms]
         self.held_up = sorted(held_up, key=lambda op: op.start_ms)[-REQUESTS_MAX:]
         """The key's last operations that have met a dead or a paused node."""
@@ -83,8 +84,7 @@ class Selection:
         violation = found.violation if found else None
         self._blamed = violation.node if violation else ""
         self.keys = {key, *(violation.evicted if isinstance(violation, v.WrongEviction) else ())}
-        wrong = findings.served(findings.wrong) if findings and findings.wrong else None
-        self.wrong = next((one for one in self.all_requests if wrong and one.ended is wrong.ended), None)
+        self.wrong = findings.served(findings.wrong) if findings else None
         present, self.lacking = _values_in_question(violation, findings)
         self.in_the_headline = self._in_the_headline(findings, present | self.lacking)
         self.knows_the_copies = not self.record.is_partial or (
@@ -123,8 +123,7 @@ class Selection:
 
     def _in_the_headline(self, findings: Findings | None, values: set[str]) -> set[Request]:
         """Return the requests that contradict each other, and the last write of each value in question."""
-        firsts = [step for op in findings.ops for step in findings.begun_for(op)[:1]] if findings else []
-        requests = {self.wrong, *map(self.request_of, firsts)}
+        requests = {*map(findings.request_for, findings.ops)} if findings else set()
         writes = {one.started.value: one for one in self.all_requests if one.key == self.key}
         requests.update(writes.get(value.encode()[: events.PREVIEW]) for value in values)
         return {*filter(None, requests)}
@@ -247,6 +246,13 @@ def key_of(recording: Recording) -> str:
         return key
     op = findings.last_step.op if findings and findings.last_step else ""
     return next((one.key for one in reversed(requests_in(record)) if one.started.op == op), "")
+
+
+def _held_up(requests: Sequence[Request], history: Sequence[Operation]) -> list[Operation]:
+    """Return the operations that have reached their node late, or have failed without reaching it."""
+    arrived = {id(request.op) for request in requests}  # two operations can be equal
+    late = [request.op for request in requests if request.op and request.is_late]
+    return late + [op for op in history if op.outcome != "ok" and id(op) not in arrived]
 
 
 def _values_in_question(

@@ -17,10 +17,10 @@ from kvlab.explain.counterexample import RunStep, SceneEvent
 from kvlab.explain.events.event import Event, EventKind, Fate, sentence_of
 from kvlab.explain.events.event_list import EventList
 from kvlab.explain.events.node_events import AT_ONCE_MS, answer_of
-from kvlab.explain.events.requests import Request
 from kvlab.explain.events.selection import Selection
 from kvlab.explain.recording.replay import MARGIN_MS
-from kvlab.explain.recording.steps import LABEL, Assignment, StepKind
+from kvlab.explain.recording.requests import Request
+from kvlab.explain.recording.steps import LABEL, Assignment, CallMessage, NodeStep, StepKind
 from kvlab.explain.recording.value_snapshots import MISSING, is_stored
 from kvlab.explain.text import times
 from kvlab.explain.text.executions import AGE_SHOWN_FROM_MS
@@ -85,7 +85,8 @@ class _Story:
             case EventKind.MESSAGE if request is not None and is_needed and not request.is_a_read:
                 waiting = [one.node for one in event.receivers if one.fate is Fate.IN_FLIGHT]
                 if waiting and request is not self._selection.wrong:  # the run ends with that one
-                    text = f"{event.node}'s message doesn't reach {listed(waiting, 'or')} before the failure."
+                    message = f"{event.node}'s {event.label}"
+                    text = f"{message} doesn't reach {listed(waiting, 'or')} before the failure."
                     self.passages.append(_Passage(event, text))
             case EventKind.ANSWER if event.is_in_the_story:
                 text = f"On {event.node}, {event.label}."
@@ -156,16 +157,21 @@ def _cause_of(changes: Sequence[Assignment]) -> str:
     step = changes[0].step
     if step.kind is StepKind.ROT:
         return f"{step.node} has a bad disk."
-    if step.trigger is None or step.earlier is not None or changes[0].variable == LABEL:
+    message = step.trigger if step.earlier is None else _awaited_answer(step)
+    if message is None or changes[0].variable == LABEL or (sender := message.step).node == step.node:
         return ""
-    sender = step.trigger.step
-    if sender.node == step.node:
-        return ""
+    what = f"the answer to `{message.method}`" if message.question else f"`{step.method}`"
     again = " again" if step.is_repeat else ""
     late = (
         f", sent {times.spoken(step.ms - sender.ms)} ago" if step.ms - sender.ms >= AGE_SHOWN_FROM_MS else ""
     )
-    return f"{step.node} gets `{step.method}` from {sender.node}{again}{late}."
+    return f"{step.node} gets {what} from {sender.node}{again}{late}."
+
+
+def _awaited_answer(step: NodeStep) -> CallMessage | None:
+    """Return the answer with which a method goes on, if it has asked only one node."""
+    question = step.calls[0] if step.calls else None
+    return question.answers.get(question.asked[0]) if question and len(question.asked) == 1 else None
 
 
 def _about_changes(

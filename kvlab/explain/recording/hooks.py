@@ -11,7 +11,7 @@ from collections import defaultdict, deque
 from collections.abc import Callable, Coroutine, Iterator, Sequence
 from contextlib import AbstractContextManager, nullcontext
 from functools import partial
-from typing import Any, cast
+from typing import Any, TypeVar, cast
 
 from msgspec.structs import replace
 
@@ -22,9 +22,11 @@ from kvlab.design.disk.serialize import text_of
 from kvlab.design.node_host import AsStage, NodeHost
 from kvlab.design.rpc import NO_REPLY, Calls, Invoke, Invoked, Method
 from kvlab.design.tasks import Tasks
+from kvlab.env import Work
 from kvlab.explain.no_steps import SHARED
 from kvlab.explain.recording.change_detection import GIVEN
 from kvlab.explain.recording.record import Record
+from kvlab.explain.recording.request_ids import request_id
 from kvlab.explain.recording.steps import (
     CLOCK,
     LABEL,
@@ -40,6 +42,9 @@ from kvlab.messages import NodeId
 from kvlab.trace.events import AnyEvent, MessageDropped, NodeKilled
 from kvlab.usercode.loop_guard import Endless, Guard
 from kvlab.world.sim import SimWorld
+from kvlab.world.sim.network import Life
+
+T = TypeVar("T")
 
 GUARD_TICK_S = 15
 """A recorded line is slow, so the usual guard would take a long loop for an endless one. The record's own
@@ -348,6 +353,16 @@ class RecordedWorld(SimWorld):
         self.watchdog = Guard(NodeHost.files_of(config), error=Endless, tick_s=guard_tick_s)
         self.watch(record.hear)
         self.watch(self._note_unread_messages)
+
+    async def _done_by(self, lived: Life, work: Callable[[], Work[T]], limit_ms: float | None = None) -> T:
+        """A node has its own context, so hand it the id of the client's request."""
+        of_the_client = request_id.get()
+
+        def with_the_id() -> Work[T]:
+            request_id.set(of_the_client)
+            return work()
+
+        return await super()._done_by(lived, with_the_id, limit_ms)
 
     def _note_unread_messages(self, event: AnyEvent) -> None:
         """A kill loses what waits in a paused node's sockets. As with real sockets, no event reports that."""

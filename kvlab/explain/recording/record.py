@@ -17,11 +17,13 @@ from pathlib import Path
 from types import CodeType, FrameType
 from typing import Any, NamedTuple
 
+from kvlab.check.history import Operation
 from kvlab.design.node import Node
 from kvlab.explain.no_steps import LOST_TRACK, TOO_COSTLY, NoSteps
 from kvlab.explain.recording.change_detection import NodeWatch
 from kvlab.explain.recording.execution_log import ExecutionLog, is_an_error
 from kvlab.explain.recording.relevant_steps import Focus
+from kvlab.explain.recording.request_ids import request_id
 from kvlab.explain.recording.source_index import index_of
 from kvlab.explain.recording.steps import (
     CLOCK,
@@ -116,6 +118,10 @@ class Record:
         self.messages: list[CallMessage] = []
         self.transits: dict[str, Transit] = {}
         self.events: list[tuple[StepOrder, events.AnyEvent]] = []
+        self.request_ids: dict[int, int] = {}
+        """Of each OpStarted, by its number among the `events`, from 1."""
+        self.operations: dict[int, Operation] = {}
+        """What the client of each request has seen, by the request's id."""
         self.watches: dict[str, NodeWatch] = {}  # by node
         self.unfollowed: dict[tuple[str, Variable], None] = {}
         """The attributes that we stopped looking at, each with its node."""
@@ -258,6 +264,8 @@ class Record:
                     self.assign(CLOCK, event.skew_ms)
             case _ if isinstance(event, _KEPT_EVENTS):
                 self.events.append((StepOrder(len(self.steps) - 1, StepPhase.EVENT), event))
+                if isinstance(event, events.OpStarted):
+                    self.request_ids[len(self.events)] = request_id.get()
 
     def trace(self, frame: FrameType, *_event: object) -> Any:
         """For `sys.settrace`. Python calls it when a function begins, or goes on after an await."""

@@ -21,10 +21,10 @@ from kvlab.explain.no_steps import ANOTHER_WAY, ENDLESS, NONE_FOUND, TOO_COSTLY,
 from kvlab.explain.recording.hooks import RecordedWorld
 from kvlab.explain.recording.record import FOR_A_REPORT, Effort, Record
 from kvlab.explain.recording.relevant_steps import Focus, Save
+from kvlab.explain.recording.request_ids import SessionWithIds
 from kvlab.script.commands import Wait
 from kvlab.script.parse import Scenario
 from kvlab.script.run import Report, run_scenario
-from kvlab.script.session import ScriptSession
 from kvlab.script.step_result import Step
 from kvlab.trace.events import AnyEvent, Said
 from kvlab.usercode.loop_guard import Guard
@@ -68,6 +68,8 @@ class _Ended(NamedTuple):
     report: Report
     events: list[AnyEvent]
     was_stopped: bool
+    operations: dict[int, Operation]
+    """Those of the report, by the ids of their requests."""
 
 
 def replayed(
@@ -138,6 +140,7 @@ def _recorded(
         return TOO_COSTLY
     if _outline(recorded.events, end_ms) != _outline(plain.events, end_ms):
         return ANOTHER_WAY
+    record.operations = plain.operations  # also those that end after the record
     record.finish()
     return record.gave_up or record
 
@@ -164,7 +167,7 @@ def run_world(
     """Run up to the first crash, or to the end of the record."""
     lines_done: list[Step] = []
     events: list[AnyEvent] = []
-    session, history = ScriptSession(world), list[Operation]()
+    session, history = SessionWithIds(world), list[Operation]()
 
     def stop() -> None:
         if not task.cancelling():
@@ -199,16 +202,15 @@ def run_world(
         gc.disable()  # it would close the waiting methods of earlier runs, and that looks as if they ran
     sys.settrace(record.trace if record else None)
     try:
-        ended = _Ended(world.run(task), events, was_stopped=False)
+        report, was_stopped = world.run(task), False
     except asyncio.CancelledError:
-        ended = _Ended(
-            Report(tuple(lines_done), 0, world.at_ms(), history=tuple(history)), events, was_stopped=True
-        )
+        report, was_stopped = Report(tuple(lines_done), 0, world.at_ms(), history=tuple(history)), True
     finally:
         sys.settrace(tracer)
         sys.breakpointhook = breakpointhook
         if pauses_collector:
             gc.enable()
+    operations = dict(zip(session.ids, report.history, strict=False))  # the session has canceled ones too
     if record is not None:
-        record.report = ended.report
-    return ended
+        record.report, record.operations = report, operations
+    return _Ended(report, events, was_stopped, operations)

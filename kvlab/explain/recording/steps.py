@@ -31,6 +31,15 @@ class StepOrder(NamedTuple):
     phase: StepPhase = StepPhase.STEP
 
 
+class Position(NamedTuple):
+    """How far a run has come. Many events, such as two kills, can have the same time and order."""
+
+    ms: float
+    order: StepOrder
+    events: int
+    """How many events of the record have happened."""
+
+
 class Variable(NamedTuple):
     """`place` is self, store or disk. With the place log, label or clock, there is no `key`."""
 

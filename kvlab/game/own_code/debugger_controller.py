@@ -16,10 +16,9 @@ from kvlab.debugger.recorded_run import RecordedRun, Result
 from kvlab.debugger.sequence_diagram import diagram_of
 from kvlab.debugger.view_model import Frame
 from kvlab.explain.events.event import Event, EventKind
-from kvlab.explain.events.node_state import Position
 from kvlab.explain.events.run_index import Phase, Stop, origin_of
 from kvlab.explain.events.selection import Recording
-from kvlab.explain.recording.steps import Call, Execution, StepOrder
+from kvlab.explain.recording.steps import Call, Execution, Position, StepOrder
 from kvlab.game.view_model import Code, Debugging, Offer, Picture, View
 from kvlab.text.cells import without_controls
 
