@@ -586,3 +586,8 @@ def test_existed_needs_a_delete_that_was_ok() -> None:
     assert failure.found.startswith("the delete via n1 ended as failed")
     with pytest.raises(ScriptError, match="the answer of a `del`"):
         run("cluster stage=4\nput k v\nexpect existed = false\n")
+
+
+def test_the_time_of_a_request_includes_its_wait_at_a_paused_node():
+    done = steps("cluster stage=1\npause n1\nat 0ms put k milk via n1\nat 300ms resume n1\n")
+    assert "ok 300 ms" in [step.text for step in done]
