@@ -185,3 +185,48 @@ def test_copy_that_comes_from_an_answer_says_so(found_in):
     methods += "    async def read(self, key):\n        return 'tea'"
     found = found_in(methods, "slow n1 n2 90ms; get k via n2; expect k at n2 = eggs")
     assert "n2 gets the answer to `read` from n1, sent 9" in " ".join(story(found))
+
+
+@pytest.mark.parametrize("start", ["at 10ms", "then"])
+def test_story_ends_at_the_line_that_fails_though_other_lines_go_on(found_in, start):
+    lines = "put k milk via n1; wait 9ms; cut from n1 to n2; put k tea via n1"
+    found = found_in(COPIES, f"{lines}; {start} expect get k via n2 = tea; at 99ms put k eggs via n3")
+    assert found.headline == "A customer read 'milk' from k at n2, instead of 'tea'."
+    assert story(found)[-1] == "A customer reads at n2, and gets 'milk'."
+
+
+def test_copy_is_the_one_that_the_failing_line_has_seen(found_in):
+    found = found_in(COPIES, "put k milk via n1; at 9ms expect k at n2 = tea; at 99ms put k eggs via n3")
+    assert (found.violation.found, len(story(found))) == (("milk",), 1)
+
+
+def test_message_in_an_inbox_is_held_back_and_not_lost(found_in):
+    methods = COPIES.replace("await self.majority(", "self.send('n2', ")
+    found = found_in(methods, "inbox keep; put k milk via n1; expect k at n2 = milk")
+    assert story(found)[0] == "Some messages (keep) are held back."
+    assert found.first_line.outcome == "to n2"
+    assert "lost" not in str(found.steps)
+
+
+def test_message_is_not_lost_if_its_duplicate_is(found_in):
+    methods = COPIES.replace(
+        "await self.majority(self.keep, key, value", "self.send('n2', self.keep, key, 'a'"
+    )
+    lines = "inbox keep; put k milk via n1; repeat keep from n1 to n2; lose keep from n1 to n2"
+    found = found_in(methods, f"{lines}; deliver keep from n1 to n2; expect k at n2 = milk")
+    assert [line.outcome for call in found.calls if call.method == "put" for line in call.lines] == ["to n2"]
+
+
+def test_kill_is_told_if_a_request_has_met_the_dead_node(found_in):
+    found = found_in(COPIES, "kill n1; put k milk via n1 as ben; restart n1; expect k at n1 = milk")
+    assert story(found)[0] == "n1 is killed."
+
+
+@pytest.mark.parametrize(("first", "second", "blamed"), [("n3", "n1", "Ben"), ("n1", "n3", "Ann")])
+def test_of_two_equal_writes_that_failed_the_headline_has_the_one_that_was_read(
+    found_in, first, second, blamed
+):
+    methods = COPIES.replace("majority(self.keep, key, value)", "keep(key, value); raise kvlab.Failed('no')")
+    writes = f"put k milk via {first} as ann; put k milk via {second} as ben"
+    found = found_in(methods, f"{writes}; get k via n1; check failed-is-failed")
+    assert found.headline.startswith(f"{blamed} wrote 'milk'")

@@ -7,7 +7,7 @@ from typing import NamedTuple
 from kvlab.check.durability import latest_acknowledged
 from kvlab.check.history import Operation
 from kvlab.design.disk.serialize import text_of
-from kvlab.script.commands import Expect, WaitUntil
+from kvlab.script.commands import At, Expect, Then, WaitUntil
 from kvlab.script.conditions import Condition, Existed, GetIs, ResultIs
 from kvlab.script.parse import Scenario
 from kvlab.script.run import Report
@@ -76,12 +76,9 @@ def identity(op: Operation) -> tuple[object, ...]:
 def failed_condition(scenario: Scenario, report: Report) -> Condition | None:
     """Return what the line that fails has asked for."""
     for line in scenario.lines:
-        if (
-            report.failure
-            and line.number == report.failure.line
-            and isinstance(line.command, Expect | WaitUntil)
-        ):
-            return line.command.condition
+        command = line.command.command if isinstance(line.command, At | Then) else line.command
+        if report.failure and line.number == report.failure.line and isinstance(command, Expect | WaitUntil):
+            return command.condition
     return None
 
 

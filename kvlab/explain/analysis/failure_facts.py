@@ -12,6 +12,7 @@ from kvlab.explain.analysis.contradiction import (
     contradiction_in,
     failed_condition,
     identity,
+    node_of,
     value_of,
 )
 from kvlab.explain.analysis.net_changes import net_changes
@@ -55,7 +56,7 @@ class Findings:
         self.follows_all_keys = not self.key or len(self.nodes) == 1
         """On a single node, only the other keys can be in the way of this one."""
         self.condition = failed_condition(replay.scenario, self.report)
-        self.ops = contradiction.ops
+        self.ops = tuple(self._real_source(op, contradiction.wrong) for op in contradiction.ops)
         """The operations that contradict each other."""
         self.wrong = contradiction.wrong
         """The one whose answer can't be right. None after a crash, or if only the copies differ."""
@@ -124,6 +125,21 @@ class Findings:
 
     def events(self, kind: type[E]) -> Iterator[tuple[StepOrder, E]]:
         return ((order, event) for order, event in self.record.events if isinstance(event, kind))
+
+    def _real_source(self, op: Operation, read: Operation | None) -> Operation:
+        """A checker can't tell equal failed writes apart. Take the last one that a node has applied."""
+        if read is None or op is read or op.outcome != "failed":
+            return op
+        equal: dict[str, Operation] = {
+            one.started.op: one.op
+            for one in self.requests
+            if one.op and (one.op.key, one.op.value, one.op.outcome) == (op.key, op.value, op.outcome)
+        }
+        changes = [
+            one for one in self.record.changes if one.step.op in equal and contains(one.new, value_of(op))
+        ]
+        source = max(changes, key=lambda one: (one.step.node == node_of(read), one.step.index), default=None)
+        return equal[source.step.op] if source else op
 
     def _found(self) -> str | None:
         """Of siblings, return one whose write is in the proof, but not as the missed one."""

@@ -104,6 +104,8 @@ def _with_names(line: Step) -> Step:
 def _of_servers(selection: Selection, lines: dict[Position, Step], index: RunIndex) -> Iterator[Event]:
     """Servers that die together share a sentence, unless a request lies between them."""
     starts = [request.start.events for request in selection.all_requests]
+    starts += [at.events for at, line in lines.items() if any(has_made(line, op) for op in selection.held_up)]
+    starts.sort()
 
     def moment(fault: _Fault) -> tuple[float, int]:
         return fault.position.ms, bisect(starts, fault.position.events)

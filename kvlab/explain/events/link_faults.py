@@ -74,7 +74,7 @@ def _harm_of(command: c.Command) -> Harm | None:
             return Harm.ALL_LOST
         case c.Hold(lost=True) | c.Lose():
             return Harm.SOME_LOST
-        case c.Hold(late=None, percent=None):
+        case c.Hold(late=None, percent=None) | c.Inbox():
             return Harm.HELD
         case c.Hold() | c.Slow():
             return Harm.LATE
@@ -108,7 +108,7 @@ def _is_ended_by(fault: c.Command) -> list[object]:
     match fault:
         case c.Hold(name=name):
             return [("release", name)]
-        case c.LoseMessage():
+        case c.LoseMessage() | c.Inbox():  # what waits in an inbox stays there, also after `inbox none`
             return []
     return ["heal", (type(fault), _links(fault))]
 
@@ -191,7 +191,12 @@ def _is_delayed(transit: Transit, begin_ms: float) -> bool:
 def _is_for(command: Any, transit: Transit) -> bool:
     sent = transit.sent
     is_on_its_link = any(sender in ("", sent.node) and to in ("", sent.to) for sender, to in _links(command))
-    return is_on_its_link and getattr(command, "message", "all") in ("all", sent.kind)
+    return is_on_its_link and not {"all", sent.kind}.isdisjoint(_kinds(command))
+
+
+def _kinds(command: Any) -> tuple[str, ...]:
+    """Return the types of the messages that a fault is for."""
+    return command.messages if isinstance(command, c.Inbox) else (getattr(command, "message", "all"),)
 
 
 # -- its words -------------------------------------------------------------------------------------
@@ -206,8 +211,8 @@ def _one_is_lost(transit: Transit) -> LinkFault:
 def _subject(commands: Sequence[Any], spares_some: bool) -> str:
     """Say which messages these lines are for: "Some messages (keep) from n1 to n2 and n3"."""
     first = commands[0]
-    is_for_some = spares_some or isinstance(first, c.LoseMessage) or getattr(first, "ms", None)
-    kinds = dict.fromkeys(getattr(command, "message", "all") for command in commands)
+    is_for_some = spares_some or isinstance(first, c.LoseMessage | c.Inbox) or getattr(first, "ms", None)
+    kinds = dict.fromkeys(kind for command in commands for kind in _kinds(command))
     of_kinds = "" if "all" in kinds else f" ({', '.join(kinds)})"
     ways = _ways([*dict.fromkeys(link for command in commands for link in _links(command))])
     return f"{'Some messages' if is_for_some else 'Messages'}{of_kinds} {' and '.join(ways)}".strip()

@@ -351,8 +351,19 @@ class RecordedWorld(SimWorld):
         self._record, self.print_log = record, record.printed
         self._host_class = cast("Any", partial(RecordedHost, record=record))
         self.watchdog = Guard(NodeHost.files_of(config), error=Endless, tick_s=guard_tick_s)
-        self.watch(record.hear)
-        self.watch(self._note_unread_messages)
+        self._is_closing = False
+        self.watch(self._report)
+
+    async def close(self) -> None:
+        """The end of the run stops the nodes, and so loses messages. That's no part of the run."""
+        self._is_closing = True
+        await super().close()
+
+    def _report(self, event: AnyEvent) -> None:
+        if not self._is_closing:
+            self._record.hear(event)
+        if isinstance(event, NodeKilled) and event.node in self.network.lives:
+            self._lose_unread_messages(event)
 
     async def _done_by(self, lived: Life, work: Callable[[], Work[T]], limit_ms: float | None = None) -> T:
         """A node has its own context, so hand it the id of the client's request."""
@@ -364,10 +375,8 @@ class RecordedWorld(SimWorld):
 
         return await super()._done_by(lived, with_the_id, limit_ms)
 
-    def _note_unread_messages(self, event: AnyEvent) -> None:
+    def _lose_unread_messages(self, event: NodeKilled) -> None:
         """A kill loses what waits in a paused node's sockets. As with real sockets, no event reports that."""
-        if not isinstance(event, NodeKilled) or event.node not in self.network.lives:
-            return
         for transit in filter(None, map(self._record.transits.get, self.network.unread(event.node))):
             sent = transit.sent
             transit.lost = MessageDropped(

@@ -12,6 +12,8 @@ import sys
 from collections.abc import Awaitable, Callable, Sequence
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from kvlab import stages
 from kvlab.check.history import Operation
 from kvlab.config import ClusterConfig
@@ -64,12 +66,20 @@ class Replay(NamedTuple):
     """If nothing is wrong with the run: the key to tell of."""
 
 
+class _LineEnd(NamedTuple):
+    ms: float
+    operations: int
+    """How many had ended by then."""
+
+
 class _Ended(NamedTuple):
     report: Report
     events: list[AnyEvent]
     was_stopped: bool
     operations: dict[int, Operation]
     """Those of the report, by the ids of their requests."""
+    line_ends: dict[int, _LineEnd]
+    """By the number of the line."""
 
 
 def replayed(
@@ -103,8 +113,12 @@ def replayed(
     followed = follow if has_passed else None
     if has_passed and follow is None and not (passed and report.history):
         return NONE_FOUND if world.crash else None
+    end_ms = world.at_ms()
+    if report.failure and report.failure.wrong is None:  # other `at` lines may have gone on after it
+        end_ms, count = plain.line_ends[report.failure.line]
+        report = replace(report, history=report.history[:count])
     wrong = None if world.bug or followed is not None else wrong_operation(scenario, report)
-    end_ms = wrong.end_ms if wrong else world.at_ms()
+    end_ms = wrong.end_ms if wrong else end_ms
     key = b"" if world.bug else followed or key_in_question(scenario, report)
     record: Record | NoSteps = TOO_COSTLY
     if not may_be_partial or len(report.history) <= WHOLE_OPERATIONS_MAX:
@@ -166,6 +180,7 @@ def run_world(
 ) -> _Ended:
     """Run up to the first crash, or to the end of the record."""
     lines_done: list[Step] = []
+    line_ends: dict[int, _LineEnd] = {}
     events: list[AnyEvent] = []
     session, history = SessionWithIds(world), list[Operation]()
 
@@ -179,9 +194,13 @@ def run_world(
         if world.bug:
             stop()
 
+    def note(step: Step) -> None:
+        lines_done.append(step)
+        line_ends[step.line] = _LineEnd(world.at_ms(), len(session.history))
+
     async def main() -> Report:
         async with world:
-            report = await run_scenario(scenario, world, watch=lines_done.append, session=session)
+            report = await run_scenario(scenario, world, watch=note, session=session)
             if afterwards is not None:
                 await afterwards()
             return report
@@ -213,4 +232,4 @@ def run_world(
     operations = dict(zip(session.ids, report.history, strict=False))  # the session has canceled ones too
     if record is not None:
         record.report, record.operations = report, operations
-    return _Ended(report, events, was_stopped, operations)
+    return _Ended(report, events, was_stopped, operations, line_ends)

@@ -209,7 +209,7 @@ class ExecutionWords:
             *(one.sent.to for one in transits),
             *(one.node for one in message.handled_by),
         }
-        lost = {transit.sent.to for transit in transits if transit.lost}
+        lost = {transit.sent.to for transit in transits if transit.lost and not transit.arrivals_ms}
         named = [f"{node} (lost)" if node in lost else node for node in sorted(nodes)]
         return f"to {listed(named)}" if named else ""
 
