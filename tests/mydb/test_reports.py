@@ -146,6 +146,17 @@ def test_the_finale_begins_at_the_counter_that_a_new_disk_resets(tmp_path):
     assert check.failure.counterexample.first_line.code[0].startswith("count = self.disk.get(")
 
 
+def test_the_headline_and_the_story_have_the_same_wait(tmp_path):
+    of = task(3)
+    (piece := tmp_path / of.piece).write_text(solution_text(3).replace("self.store[key] = value", "pass"))
+    checks = (PartRunner(of, piece, 1).explained(Part(one.check, one.name, "")) for one in of.milestones)
+    found = next(check for check in checks if not check.passed).failure.counterexample
+    assert (found.headline[:12], found.events[-1].text) == (
+        "After 5.5 s,",
+        "The servers run for 5.5 seconds.",
+    )
+
+
 def ranks_in(check):
     return {line.code[0]: line.rank for call in check.failure.counterexample.calls for line in call.lines}
 

@@ -362,12 +362,21 @@ class Run:
         )
 
     def expect_stored(
-        self, nodes: Sequence[str], *values: str, key: str = CART, within_ms: int = COPY_MS
+        self,
+        nodes: Sequence[str],
+        *values: str,
+        key: str = CART,
+        within_ms: int = COPY_MS,
+        already_waited_ms: int = 0,
     ) -> None:
         """Wait until each of these servers has exactly these values in its `store`."""
-        self.expect_all_stored({key: nodes}, *values, within_ms=within_ms)
+        self.expect_all_stored(
+            {key: nodes}, *values, within_ms=within_ms, already_waited_ms=already_waited_ms
+        )
 
-    def expect_all_stored(self, keepers: Mapping[str, Sequence[str]], *values: str, within_ms: int) -> None:
+    def expect_all_stored(
+        self, keepers: Mapping[str, Sequence[str]], *values: str, within_ms: int, already_waited_ms: int = 0
+    ) -> None:
         """Wait until each of these keys has exactly these values, at each of its servers."""
 
         def is_done() -> bool:
@@ -375,7 +384,7 @@ class Run:
 
         if not self.until(is_done, within_ms, step_ms=LOOK_MS if within_ms > COPY_MS else HOPS_MS):
             for key, nodes in keepers.items():
-                self.compare_copies(nodes, values, key, waited_ms=within_ms)
+                self.compare_copies(nodes, values, key, waited_ms=already_waited_ms + within_ms)
 
     def compare_copies(self, nodes: Sequence[str], values: Sequence[str], key: str, waited_ms: int) -> None:
         for node in nodes:

@@ -80,7 +80,7 @@ def _save_at_the_owner(run: Run) -> None:
             f"{CART} at {have[-1]} = missing",
         )
     owner, *others = run.places(replicas=1)
-    run.expect_stored([owner], "milk")
+    run.expect_stored([owner], "milk", already_waited_ms=1000 * AGREE_S)
     run.expect_stored(others, within_ms=0)
 
 
