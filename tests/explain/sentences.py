@@ -255,7 +255,7 @@ class Run:
         arrivals = (ms for one in self.sent(sender, to, method) for ms in self.arrivals.get(one.msg, []))
         return [ms for ms in arrivals if ms <= self.end_ms]
 
-    @form(r"(n\d+) gets its last message from (n\d+): (?:the answer to )?`?(\w+).*")
+    @form(r"(n\d+) gets its last message from (n\d+) before the failure: (?:the answer to )?`?(\w+).*")
     def gets_the_last(self, node, sender, method):
         last_ms = max(self.arrivals_ms(sender, node))
         return abs(last_ms - self.ms) < SLACK_MS and last_ms in self.arrivals_ms(sender, node, method)

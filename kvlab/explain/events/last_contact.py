@@ -27,7 +27,7 @@ def last_contact(
     arrivals = {ms: one.message for one in direct for ms in one.arrivals_ms if ms <= record.until_ms}
     if arrivals:
         ms = max(arrivals)
-        label = f"{node} gets its last message from {peer}: {_text_of(arrivals[ms], peer)}"
+        label = f"{node} gets its last message from {peer} before the failure: {_text_of(arrivals[ms], peer)}"
     else:
         ms, label = record.until_ms, f"{node} has had no message from {peer}"
     place = index.at(state.position_after(ms, shown.last_step)).shifted(1)
