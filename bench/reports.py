@@ -31,7 +31,7 @@ def measure() -> Iterator[Figure]:
     yield Invariant("real bugs: the faulty line is in --all", [line_in_all], of, at_least=33)
     yield Figure("the same, at a moment when it did harm", [harm_in_all], of)
     shown = sum(map(_is_shown, SLIPS))
-    yield Invariant("slips: the faulty line is in 24 rows", [shown], f"of {len(SLIPS)}", at_least=25)
+    yield Invariant("slips: the faulty line is in 24 rows", [shown], f"of {len(SLIPS)}", at_least=29)
 
 
 def _is_shown(slip: Slip) -> bool:
