@@ -59,6 +59,8 @@ def nodes_in(text):
 
 
 def spells(text, values):
+    if text and text.endswith("..."):  # a long value is cut, and has no closing quote
+        return any(value.decode().startswith(text.strip()[1:-3]) for value in values)
     return sorted(re.findall(r"'(.*?)'", text or "")) == sorted(value.decode() for value in values)
 
 
@@ -124,7 +126,10 @@ class Run:
 
     # -- requests and copies -----------------------------------------------------------------------
 
-    @form(rf"{CLIENT} (reads|writes|deletes)( '.*?')?.* at (n\d+)(?:, and (.*?)(?: after ({SPAN}))?)?")
+    @form(
+        rf"{CLIENT} (reads|writes|deletes)( '.*?(?:'|\.\.\.))?.* at (n\d+)"
+        rf"(?:, and (.*?)(?: after ({SPAN}))?)?"
+    )
     def asks(self, verb, value, node, result, took):
         for started in self.now(events.OpStarted, node):
             ends = [one for one in self.now(events.OpEnded, node, math.inf) if one.op == started.op]

@@ -3,10 +3,12 @@
 import pytest
 
 from kvlab.explain.events.fault_events import FAULTS_MAX
+from kvlab.explain.recording import replay
 from kvlab.explain.text.event_rows import LEFT_OUT
 from kvlab.explain.text.report import report_rows
 from kvlab.explain.text.rows import Role
-from tests.explain.small import COPIES, STALE, story
+from tests.explain.cases import GOSSIP
+from tests.explain.small import COPIES, STALE, explain, story
 
 PLACED = f"""{COPIES}
     @kvlab.replicas
@@ -230,3 +232,15 @@ def test_of_two_equal_writes_that_failed_the_headline_has_the_one_that_was_read(
     writes = f"put k milk via {first} as ann; put k milk via {second} as ben"
     found = found_in(methods, f"{writes}; get k via n1; check failed-is-failed")
     assert found.headline.startswith(f"{blamed} wrote 'milk'")
+
+
+def test_client_keeps_the_name_of_its_line_when_events_have_none(scenario_of):
+    lines = "partition n3 | n1 n2; put k milk via n1 as zoe; get k via n3 as yan; check linearizable"
+    found = explain(scenario_of(COPIES, lines, cluster="chance=named"))
+    assert [text.split()[0] for text in story(found)[-2:]] == ["Zoe", "Yan"]
+
+
+def test_last_message_has_no_arguments_if_a_partial_record_lacks_them(found_in, monkeypatch):
+    monkeypatch.setattr(replay, "WHOLE_OPERATIONS_MAX", -1)
+    found = found_in(GOSSIP, "wait 300ms; partition n1 | n2 n3; wait 2s; expect n1 sees n3 = alive")
+    assert story(found)[0] == "n1 gets its last message from n3 before the failure: `hear`."
