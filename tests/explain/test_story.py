@@ -197,8 +197,12 @@ def test_story_ends_at_the_line_that_fails_though_other_lines_go_on(found_in, st
     assert story(found)[-1] == "A customer reads at n2, and gets 'milk'."
 
 
-def test_copy_is_the_one_that_the_failing_line_has_seen(found_in):
-    found = found_in(COPIES, "put k milk via n1; at 9ms expect k at n2 = tea; at 99ms put k eggs via n3")
+@pytest.mark.parametrize(
+    ("first", "next_one"), [("at 9ms", "at 99ms"), ("at 9ms", "at 9ms"), ("then", "then")]
+)
+def test_copy_is_the_one_that_the_failing_line_has_seen(found_in, first, next_one):
+    lines = f"put k milk via n1; wait 9ms; {first} expect k at n2 = tea; {next_one} put k eggs via n2"
+    found = found_in(COPIES.replace("await self.m", "self.store[key] = value; await self.m"), lines)
     assert (found.violation.found, len(story(found))) == (("milk",), 1)
 
 

@@ -117,6 +117,10 @@ def replayed(
     if report.failure and report.failure.wrong is None:  # other `at` lines may have gone on after it
         end_ms, count = plain.line_ends[report.failure.line]
         report = replace(report, history=report.history[:count])
+        if shorter := _without_later_lines(scenario, report, end_ms):
+            replay = replayed(shorter, config, None, passed, follow, effort, may_be_partial=may_be_partial)
+            if isinstance(replay, Replay) and replay.report.failure == report.failure:
+                return replay
     wrong = None if world.bug or followed is not None else wrong_operation(scenario, report)
     end_ms = wrong.end_ms if wrong else end_ms
     key = b"" if world.bug else followed or key_in_question(scenario, report)
@@ -129,6 +133,14 @@ def replayed(
     if isinstance(record, NoSteps):
         return record
     return Replay(scenario, config, report, world.bug, record, followed)
+
+
+def _without_later_lines(scenario: Scenario, report: Report, failed_ms: float) -> Scenario | None:
+    """A record ends with a moment. So it would also have what the next `at` or `then` line does in it."""
+    failed_line = report.failure.line if report.failure else math.inf
+    later = {one.line for one in report.steps if one.line > failed_line and one.at_ms > failed_ms - MARGIN_MS}
+    lines = tuple(line for line in scenario.lines if line.number not in later)
+    return replace(scenario, lines=lines) if later else None
 
 
 def _is_as_reported(report: Report, world: SimWorld, reported: Reported) -> bool:
