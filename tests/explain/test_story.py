@@ -233,8 +233,11 @@ def test_of_two_equal_writes_that_failed_the_headline_has_the_one_that_was_read(
     found_in, first, second, blamed
 ):
     methods = COPIES.replace("majority(self.keep, key, value)", "keep(key, value); raise kvlab.Failed('no')")
+    methods += "    async def delete(self, key):\n        return bool(self.store.pop(key))"
     writes = f"put k milk via {first} as ann; put k milk via {second} as ben"
-    found = found_in(methods, f"{writes}; get k via n1; check failed-is-failed")
+    found = found_in(
+        methods, f"{writes}; get k via n1; del k via n1; put k milk via n1; check failed-is-failed"
+    )
     assert found.headline.startswith(f"{blamed} wrote 'milk'")
 
 

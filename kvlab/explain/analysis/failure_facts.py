@@ -56,7 +56,7 @@ class Findings:
         self.follows_all_keys = not self.key or len(self.nodes) == 1
         """On a single node, only the other keys can be in the way of this one."""
         self.condition = failed_condition(replay.scenario, self.report)
-        self.ops = tuple(self._real_source(op, contradiction.wrong) for op in contradiction.ops)
+        self.ops = self._with_the_real_source(contradiction)
         """The operations that contradict each other."""
         self.wrong = contradiction.wrong
         """The one whose answer can't be right. None after a crash, or if only the copies differ."""
@@ -126,20 +126,21 @@ class Findings:
     def events(self, kind: type[E]) -> Iterator[tuple[StepOrder, E]]:
         return ((order, event) for order, event in self.record.events if isinstance(event, kind))
 
-    def _real_source(self, op: Operation, read: Operation | None) -> Operation:
+    def _with_the_real_source(self, contradiction: Contradiction) -> tuple[Operation, ...]:
         """A checker can't tell equal failed writes apart. Take the last one that a node has applied."""
-        if read is None or op is read or op.outcome != "failed":
-            return op
+        if contradiction.wrong is None or [op.outcome for op in contradiction.ops] != ["failed", "ok"]:
+            return contradiction.ops
+        write, read = contradiction.ops
         equal: dict[str, Operation] = {
-            one.started.op: one.op
+            one.started.op: op
             for one in self.requests
-            if one.op and (one.op.key, one.op.value, one.op.outcome) == (op.key, op.value, op.outcome)
+            if (op := one.op) and (op.key, op.value, op.outcome) == (write.key, write.value, write.outcome)
+            if op.start_ms <= read.end_ms
         }
-        changes = [
-            one for one in self.record.changes if one.step.op in equal and contains(one.new, value_of(op))
-        ]
-        source = max(changes, key=lambda one: (one.step.node == node_of(read), one.step.index), default=None)
-        return equal[source.step.op] if source else op
+        changes = (one for one in self.record.changes if one.step.op in equal)
+        applied = (one.step for one in changes if contains(one.new, value_of(write)))
+        source = max(applied, key=lambda step: (step.node == node_of(read), step.index), default=None)
+        return (equal[source.op] if source else write), read
 
     def _found(self) -> str | None:
         """Of siblings, return one whose write is in the proof, but not as the missed one."""
