@@ -265,12 +265,12 @@ class Validator:
                 _require_design_picture(self.stage, command)
             case commands.Show(what=what) if what in _SHOWN:
                 self.stage.require(*_SHOWN[what])
-            case commands.Put(blind=blind, ttl=ttl, only_if=only_if):
+            case commands.Put(blind=blind, roaming=roaming, ttl=ttl, only_if=only_if):
                 if only_if is not None:
                     self.stage.require(Stage.conditions, "writes with an `if`")
                 if ttl is not None:
                     self.stage.require_expiry()
-                if blind:
+                if blind or roaming:
                     self.stage.require(Stage.contexts, "contexts (every put is blind)")
             case commands.Check(guarantee="all-siblings"):
                 self.stage.require(Stage.contexts, "siblings")

@@ -31,6 +31,7 @@ from kvlab.trace.design_state import DesignState
 from kvlab.trace.heartbeat_tables import Tables
 from kvlab.trace.operation import TracedOperation
 from kvlab.trace.raft_logs import NodeLog
+from kvlab.trace.tally import Tally
 from kvlab.trace.time_series import Series
 
 K = TypeVar("K")
@@ -187,6 +188,7 @@ class Model:
         self.dropped_heartbeats: deque[e.MessageDropped] = deque(maxlen=DROPPED_MAX)
         self.ended = Series()
         """How many operations ended, with which outcome, and how long they took."""
+        self.tally = Tally()
         self.used: dict[NodeId, deque[e.Used]] = {}
         """The CPU and memory of each process in the last minute."""
         self.tables = Tables(config.timeout_ms)
@@ -301,17 +303,21 @@ class Model:
         elif sent.kind in ("Appended", "Followed") and said.index > node.matched.get(sent.node, 0):
             self._change(sent.to, matched={**node.matched, sent.node: said.index})
 
-    def _belongs(self, op: OpId, event: e.AnyEvent) -> None:
-        """Add the event to its operation. Create the operation if it's new, but not if it was dropped."""
-        operation = self.operations.get(op)
-        if operation is None:
-            if op in self._forgotten:
-                return
-            operation = self.operations[op] = TracedOperation(op, event.at_ms, NodeId(op.split(".")[0]))
+    def _operation(self, op: OpId, at_ms: float) -> TracedOperation | None:
+        """Return the operation. Create it if it's new, but not if it was dropped."""
+        if op not in self.operations and op not in self._forgotten:
+            self.operations[op] = TracedOperation(op, at_ms, NodeId(op.split(".")[0]))
             if len(self.operations) > OPERATIONS_MAX:
                 oldest = next(iter(self.operations))
                 del self.operations[oldest]
                 _remember(self._forgotten, oldest, None, FORGOTTEN_MAX)
+        return self.operations.get(op)
+
+    def _belongs(self, op: OpId, event: e.AnyEvent) -> None:
+        """Add the event to its operation."""
+        operation = self.operations.get(op) or self._operation(op, event.at_ms)
+        if operation is None:
+            return
         if type(event) is e.AnsweredItself:
             operation.own_answers += (event,)
         elif isinstance(event, e.Asked | e.Answered | e.ContextPassed):
@@ -325,6 +331,7 @@ class Model:
         operation = self.operations.get(event.op)
         if isinstance(event, e.OpEnded) and not (operation and operation.outcome):  # or its node's end did it
             self.ended.add(event.at_ms, event.outcome, event.took_ms)
+            self.tally.count_request(event.kind, event.outcome)
         if operation is None:
             return
         if isinstance(event, e.OpStarted):
@@ -332,6 +339,7 @@ class Model:
             operation.needs, operation.write = event.needs, event.write
             operation.client = self.client_of(event.op, event.client)
             self._place(event)
+            self.tally.note_write(event.key, event.value)
         else:
             if not operation.kind:  # its start was lost
                 operation.started_ms = event.at_ms - event.took_ms
@@ -339,6 +347,12 @@ class Model:
             operation.outcome, operation.values = event.outcome, event.values
             operation.error, operation.text = event.error, event.text
         operation.kind, operation.key, operation.via = event.kind, event.key, event.node
+
+    def _anomaly_found(self, event: e.AnomalyFound) -> None:
+        """A real node's events may come after its answer, so this may be the first news of the read."""
+        self.tally.count_anomaly(event)
+        if (operation := self._operation(event.request, event.at_ms)) is not None:
+            operation.anomaly = event
 
     def _believed(self, event: e.Believed) -> None:
         node = self._node(event.node)
@@ -465,6 +479,7 @@ class Model:
                 operation.text = f"{name} went down before it answered"
                 operation.took_ms = self.at_ms - operation.started_ms
                 self.ended.add(self.at_ms, operation.outcome, operation.took_ms)
+                self.tally.count_request(operation.kind, operation.outcome)
 
     def _events_lost(self, event: e.EventsLost) -> None:
         self.lost += event.count
@@ -555,7 +570,10 @@ class Model:
         e.Shown: lambda self, event: setattr(self, "shown", event),
         e.QuorumChosen: lambda self, event: setattr(self, "quorum", event),
         e.EventsLost: _events_lost,
-        **dict.fromkeys((e.AnsweredItself, e.Overwritten, e.Repaired), None),
+        e.AnomalyFound: _anomaly_found,
+        e.HistoryIncomplete: lambda self, event: setattr(self.tally, "is_complete", False),
+        e.Overwritten: lambda self, event: self.tally.count_lost(event.key, event.values),
+        **dict.fromkeys((e.AnsweredItself, e.Repaired), None),
         **dict.fromkeys((e.Placed, e.Asked, e.Answered, e.ContextPassed, e.Saved, e.Updated), None),
         e.Summed: None,
     }
@@ -567,9 +585,8 @@ def _copied(value: Any) -> Any:
     if isinstance(value, dict):  # all of its values are of one type
         deep = isinstance(next(iter(value.values()), None), dict | deque | TracedOperation)
         return {key: _copied(one) for key, one in value.items()} if deep else value.copy()
-    return (
-        value.copy() if isinstance(value, deque | TracedOperation | Series | Tables | DesignState) else value
-    )
+    can_change = isinstance(value, deque | TracedOperation | Series | Tables | DesignState | Tally)
+    return value.copy() if can_change else value
 
 
 def summary_events(model: Model) -> Iterator[e.AnyEvent]:

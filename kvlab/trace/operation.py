@@ -7,7 +7,16 @@ from collections.abc import Sequence
 import msgspec
 
 from kvlab.messages import NodeId, OpId, Write
-from kvlab.trace.events import Answered, AnsweredItself, AnyEvent, Asked, ContextPassed, Repaired, Stored
+from kvlab.trace.events import (
+    AnomalyFound,
+    Answered,
+    AnsweredItself,
+    AnyEvent,
+    Asked,
+    ContextPassed,
+    Repaired,
+    Stored,
+)
 
 
 class TracedOperation(msgspec.Struct, eq=False):
@@ -37,6 +46,8 @@ class TracedOperation(msgspec.Struct, eq=False):
     """As in OpStarted."""
     probed: tuple[Asked | Answered | ContextPassed, ...] = ()
     """What the probes of a design say about it. These aren't in `events`, because they only repeat others."""
+    anomaly: AnomalyFound | None = None
+    """What is wrong with its answer."""
 
     def copy(self) -> TracedOperation:
         """Return a copy that doesn't get this one's later events."""

@@ -1,0 +1,104 @@
+"""Contract: what a store has promised, and whether that forbids an old answer here and now.
+
+Some guarantees are about each read. Others only say what a read finds after the faults have ended.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+import msgspec
+
+from kvlab import stages
+from kvlab.check.stage_guarantees import StagePromise
+from kvlab.config import ClusterConfig
+from kvlab.promises import LINEAR, OWN, Fault, Promised
+from kvlab.trace.events import Excuse
+
+RECOVERY_MS = 30_000
+"""How long a store may take to recover after the last fault, as in the fuzzer."""
+
+
+class Contract(msgspec.Struct, frozen=True):
+    promises: tuple[Promised, ...]
+    recovery_ms: float = RECOVERY_MS
+    has_sessions: bool = False
+    """Whether read-your-writes is only about a client's own writes. A quorum knows no sessions."""
+    keys_max: int | None = None
+    """With more keys, the store may evict some."""
+
+
+def declared_contract(config: ClusterConfig) -> Contract:
+    """Return what the cluster's stage or design declares."""
+    stage = stages.find(config.stage)
+    rounds_ms = 3 * config.fail_ms + (10 * config.antientropy_ms if stage.trees else 0)
+    return Contract(stage.promises, max(RECOVERY_MS, rounds_ms), has_sessions=stage.calls)
+
+
+class Situation(msgspec.Struct, frozen=True, kw_only=True):
+    """All that decides whether an anomaly is allowed."""
+
+    config: ClusterConfig
+    """With the r of the read, and the w of the write."""
+    faults: tuple[str, ...]
+    ongoing: str
+    has_dead_node: bool
+    is_lost: bool
+    is_settled: bool
+    """Whether more time can't help: the faults have ended, and the servers have had time to recover."""
+    breaks: tuple[str, ...]
+    """The guarantees that forbid this anomaly, at once or after the recovery."""
+
+
+class Verdict(NamedTuple):
+    excuse: Excuse
+    detail: str = ""
+
+
+def verdict_of(contract: Contract, situation: Situation) -> Verdict:
+    """Return the promise that is broken, or else the most telling reason why none is."""
+    promises = [StagePromise(0, *msgspec.structs.astuple(one)) for one in contract.promises]
+    promises = [one for one in promises if one.guarantee in situation.breaks and one.under is not None]
+    at_once = [one for one in promises if one.guarantee in (OWN, LINEAR)]
+    in_force = [one for one in promises if one.made(situation.config) and not _uncovered(one, situation)]
+    if broken := [one for one in in_force if one in at_once or situation.is_settled]:
+        return Verdict("", broken[0].guarantee if contract.has_sessions else "")
+    by_settings = _by_settings(at_once or promises, situation.config)
+    if by_settings and not situation.is_lost:
+        return by_settings
+    if in_force:
+        return Verdict("ongoing", situation.ongoing) if situation.ongoing else Verdict("recovery")
+    if fault := next(filter(None, (_uncovered(one, situation) for one in promises)), ""):
+        return Verdict("fault", fault)
+    return by_settings or _by_settings(promises, situation.config) or Verdict("no promise")
+
+
+def _uncovered(promise: StagePromise, situation: Situation) -> str:
+    """Return the latest fault that the promise doesn't cover, or "" if it covers all."""
+
+    def covers(fault: str) -> bool:
+        return fault in tuple(Fault) and msgspec.structs.replace(promise, needs="").holds(
+            config, [Fault(fault)]
+        )
+
+    config = situation.config
+    may_restart = config.durable and covers(Fault.RESTART)
+    if situation.has_dead_node and not (may_restart or covers(Fault.DEATH)):
+        return Fault.DEATH
+    return next((fault for fault in reversed(situation.faults) if not covers(fault)), "")
+
+
+def _by_settings(promises: Sequence[StagePromise], config: ClusterConfig) -> Verdict | None:
+    """Name the settings that keep the cluster from making any of these promises."""
+    if not promises or any(promise.made(config) for promise in promises):
+        return None
+    need, r, w = promises[0].unmet(config)[0], config.r or config.majority, config.w or config.majority
+    match need:
+        case "choice=cp":
+            return Verdict("settings", "AP")
+        case "r+w>n" | "r>1 or w<n":
+            return Verdict("settings", f"R = {r} with W = {w}")
+        case "w=n" | "w>1":
+            return Verdict("settings", f"W = {w}")
+    return Verdict("needs", need)

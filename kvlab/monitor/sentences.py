@@ -1,0 +1,84 @@
+"""Put an anomaly and a tally into words. The caller says how to show a value."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from kvlab import stages
+from kvlab.config import ClusterConfig
+from kvlab.monitor.fault_log import DATA_LOSS
+from kvlab.promises import Fault
+from kvlab.trace.events import AnomalyFound
+from kvlab.trace.tally import Tally
+
+INCOMPLETE = "some reads not checked"
+
+AFTER: dict[str, str] = {
+    Fault.DELAY: "with slow messages",
+    Fault.LOSS: "with lost messages",
+    Fault.DUPLICATION: "with repeated messages",
+    Fault.PARTITION: "after a cut",
+    Fault.PAUSE: "after a pause",
+    Fault.DEATH: "with a dead server",
+    Fault.RESTART: "after a restart",
+    Fault.POWER: "after a power failure",
+    Fault.AMNESIA: "after a server lost its data",
+    Fault.BACKUP: "after a restored backup",
+    Fault.SKEW: "with a wrong clock",
+    Fault.CHANGE: "after a change of servers",
+    DATA_LOSS: "after so much lost data",
+}
+DURING: dict[str, str] = AFTER | {
+    Fault.PARTITION: "during a cut",
+    Fault.PAUSE: "with a paused server",
+    Fault.CHANGE: "while its servers change",
+}
+
+
+def mark_of(anomaly: AnomalyFound) -> str:
+    """Return the words that stand in place of "read" on a customer's card."""
+    return "lost write" if anomaly.is_lost else "old value"
+
+
+def what_is_wrong(anomaly: AnomalyFound, writer: str, show: Callable[[bytes], str]) -> str:
+    """Name the write that the answer disagrees with. This follows a sentence with the answer."""
+    write = f"{writer}'s delete" if anomaly.value is None else f"{writer}'s {show(anomaly.value)}"
+    if anomaly.revived is not None:
+        return f"But {write} had replaced {show(anomaly.revived)}."
+    if anomaly.is_lost:
+        return f"{write} got an ok, but is lost: no server stores it."
+    return f"That misses {write}, which got an ok."
+
+
+def verdict(anomaly: AnomalyFound, config: ClusterConfig) -> str:
+    """Say whether the store had promised better."""
+    stage, detail = stages.find(config.stage), anomaly.detail
+    store = "Your file" if stage.file else f"Chapter {stage.number}"
+    match anomaly.excuse:
+        case "settings":
+            return f"{detail} allows that."
+        case "needs":
+            return f"A promise would need {detail}."
+        case "fault":
+            return f"{store} makes no promise {AFTER.get(detail, 'here')}."
+        case "ongoing":
+            return f"{store} may do that {DURING.get(detail, 'during a fault')}."
+        case "recovery":
+            return f"{store} may take time to catch up."
+        case "no promise":
+            return f"{store} doesn't promise better."
+    if config.own_code is not None:
+        return "Your code broke this chapter's promise."
+    return f"{store} broke its promise{f' of {detail}' if detail else ''}."
+
+
+def counts(tally: Tally) -> dict[str, int]:
+    """Return the numbers of the row that keeps count, by their words."""
+    not_sure = {"not sure": tally.unknown} if tally.unknown else {}
+    return {
+        "answered": tally.answered,
+        "refused": tally.refused,
+        **not_sure,
+        "old": tally.old,
+        "lost": tally.lost,
+    }

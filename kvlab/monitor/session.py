@@ -1,0 +1,231 @@
+"""MonitoredSession: a session that checks each read, and reports what it finds as events."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import Counter, defaultdict
+from collections.abc import Callable
+from functools import cached_property
+from math import inf
+
+from msgspec.structs import replace
+
+from kvlab.check.history import Operation, Verdict, known_to
+from kvlab.check.sessions import read_your_writes
+from kvlab.config import ClusterConfig
+from kvlab.copies import Key
+from kvlab.errors import NodeDown, Outcome
+from kvlab.facts.stale_replicas import copies_of
+from kvlab.messages import NodeId, OpId
+from kvlab.monitor import fault_log
+from kvlab.monitor.anomalies import Anomaly, anomaly_of, missed_write
+from kvlab.monitor.contract import Contract, Situation, declared_contract, verdict_of
+from kvlab.monitor.key_history import AcknowledgedWrite, KeyHistory
+from kvlab.promises import BACK, LINEAR, LOST, OWN, SIBLINGS
+from kvlab.script.client import NOTHING, SeenValues
+from kvlab.script.commands import Command, Delete, Get, Put
+from kvlab.script.session import ScriptSession
+from kvlab.script.step_result import Step
+from kvlab.trace import events as e
+from kvlab.trace.cluster_state import Model
+from kvlab.world.control_messages import Result
+from kvlab.world.world import World
+
+LATE_EVENTS_MS = 200.0
+"""Time until a real node has reported what it stores."""
+TIMESTAMP_MS = 1.0
+"""Writes that begin this close to each other may get the same timestamp. Then either may win."""
+
+
+class MonitoredSession(ScriptSession):
+    """`model` must follow the world's events. `contract_for` runs at the first anomaly, if there is one."""
+
+    def __init__(
+        self,
+        world: World,
+        model: Model,
+        contract_for: Callable[[ClusterConfig], Contract] = declared_contract,
+        *,
+        history_max: int | None = None,
+    ) -> None:
+        super().__init__(world, history_max=history_max)
+        self._model, self._contract_for = model, contract_for
+        self._keys: defaultdict[Key, KeyHistory] = defaultdict(KeyHistory)
+        self._faults = fault_log.FaultLog(durable=world.config.durable)
+        self._is_real = world.kind == "process"
+        self._sent: Counter[tuple[Key, bool, bytes | None]] = Counter()  # but not yet reported by their node
+        self._shared_keys: set[Key] = set()  # a Redis client has written them
+        self._has_gaps = self._had_data = self._is_incomplete = False
+        world.watch(self._watch, traffic=False)
+
+    @cached_property
+    def _contract(self) -> Contract:
+        return self._contract_for(self.world.config)
+
+    # -- the history -------------------------------------------------------------------------------
+
+    async def _do(self, command: Command, at_ms: float, line: int) -> Step:
+        step = await super()._do(command, at_ms, line)
+        self._faults.note_command(command, self.world.at_ms())
+        return step
+
+    async def run(
+        self, command: Put | Get | Delete, via: NodeId | None = None, seen: SeenValues = NOTHING
+    ) -> Result:
+        is_read = isinstance(command, Get)
+        request = command.key, is_read, command.value[: e.PREVIEW] if isinstance(command, Put) else None
+        needs = (command.r or self.r) if isinstance(command, Get) else (getattr(command, "w", None) or self.w)
+        if self._is_real and not self._has_gaps:
+            self._sent[request] += 1
+        try:
+            result = await super().run(command, via, seen)
+        except asyncio.CancelledError:
+            self._keys[command.key].has_gaps |= not is_read
+            raise
+        operation = self.history[-1]
+        if self._is_real:
+            self._note_real(result, request)
+        if operation.is_write:
+            self._keys[command.key].add(self._with_ties(operation), result.op, needs)
+        elif (
+            is_read and result.outcome is Outcome.OK and not self._keys[command.key].is_current(result.values)
+        ):
+            self._check(operation, result, needs)
+        return result
+
+    def _with_ties(self, write: Operation) -> Operation:
+        stage, tied_until_ms = self.world.stage, write.start_ms + TIMESTAMP_MS
+        if write.end_ms < tied_until_ms and stage.calls and not stage.contexts:
+            return replace(write, end_ms=tied_until_ms)
+        return write
+
+    def _note_real(self, result: Result, request: tuple[Key, bool, bytes | None]) -> None:
+        if result.error == NodeDown.__name__:
+            self._is_ours(request)  # no node will report it
+        elif result.took_ms >= self.world.config.timeout_ms:
+            self._faults.note_timeout(self.world.at_ms())
+
+    def _is_ours(self, request: tuple[Key, bool, bytes | None]) -> bool:
+        """Return whether we have sent such a request, and cross it off."""
+        count = self._sent.pop(request, 0)
+        if count > 1:
+            self._sent[request] = count - 1
+        return count > 0
+
+    def _watch(self, event: e.AnyEvent) -> None:
+        """Follow the faults, and notice what Redis clients or an earlier run have done."""
+        if type(event) is e.OpStarted:
+            is_read = event.kind == "get"
+            if self._is_real and not self._is_ours((event.key, is_read, event.value)):
+                if is_read:
+                    self._report_incomplete()
+                else:
+                    self._shared_keys.add(event.key)
+        elif type(event) in fault_log.EVENTS:
+            self._faults.note_event(event)
+        elif type(event) is e.EventsLost or (type(event) is e.Removed and event.why == "flushed"):
+            self._has_gaps = True
+        elif type(event) is e.NodeReady and event.kept_keys and not self.history:
+            self._had_data = True
+
+    # -- a read that isn't plainly right -------------------------------------------------------------
+
+    def _check(self, read: Operation, result: Result, r: int | None) -> None:
+        history, config = self._keys[read.key], self.world.config
+        running = (one for one in self._running if one.command.key == read.key)
+        writes = [
+            *history.writes(),
+            *(one for one in (self._recorded(one, None) for one in running) if one.is_write),
+        ]
+        is_foreign = read.key in self._shared_keys or not _explain(writes, read)
+        merges_values = config.resolve not in ("siblings", "newest")
+        if self._has_gaps or history.has_gaps or is_foreign or merges_values:
+            self._report_incomplete()
+            return
+        is_whole = history.forgotten_ms == -inf and not self._had_data
+        if (anomaly := anomaly_of(read, writes, is_whole=is_whole)) is None:
+            return
+        keys_max = self._contract.keys_max
+        written = sum(bool(one.acknowledged or one.unknown) for one in self._keys.values()) if keys_max else 0
+        may_evict = config.memory_bytes is not None or (keys_max is not None and written > keys_max)
+        if may_evict or anomaly.write.start_ms <= history.forgotten_ms:
+            self._report_incomplete()
+        else:
+            self._report(anomaly, history.details_of(anomaly.write), read, result.op, writes, r)
+
+    def _report(
+        self,
+        anomaly: Anomaly,
+        write: AcknowledgedWrite,
+        read: Operation,
+        op: OpId,
+        writes: list[Operation],
+        r: int | None,
+    ) -> None:
+        config, faults, now_ms = self.world.config, self._faults, self.world.at_ms()
+        ongoing, recovered_ms = faults.ongoing(self._model), now_ms - self._contract.recovery_ms
+        is_calm = not ongoing and faults.last_ms < recovered_ms
+        is_old = write.operation.end_ms < recovered_ms
+        is_lost = anomaly.revived is None and self._is_lost(write, read, writes, is_calm and is_old)
+        situation = Situation(
+            config=replace(config, r=r or config.r, w=write.w or config.w),
+            faults=tuple(faults.faults),
+            ongoing=ongoing,
+            has_dead_node=any(node.state == "down" for node in self._model.nodes.values()),
+            is_lost=is_lost,
+            is_settled=is_calm and (is_old or is_lost),
+            breaks=self._guarantees_against(anomaly, read, writes),
+        )
+        missed = write.operation
+        self.world.tell(
+            e.AnomalyFound(
+                now_ms, NodeId(read.via), op, read.key,
+                missed.value and missed.value[: e.PREVIEW], missed.session.partition(" as ")[2],
+                anomaly.revived and anomaly.revived[: e.PREVIEW], is_lost,
+                *verdict_of(self._contract, situation),
+            )
+        )  # fmt: skip
+
+    def _guarantees_against(
+        self, anomaly: Anomaly, read: Operation, writes: list[Operation]
+    ) -> tuple[str, ...]:
+        names = [LINEAR, SIBLINGS]
+        if not self._contract.has_sessions or read_your_writes([*writes, read]).verdict is Verdict.ILLEGAL:
+            names.append(OWN)
+        without_contexts = [replace(write, replaces=None) for write in known_to(read, writes)]
+        if missed_write(read, without_contexts) is not None:
+            names.append(LOST)
+        if anomaly.write.kind == "delete":
+            names.append(BACK)
+        return tuple(names)
+
+    def _is_lost(
+        self, write: AcknowledgedWrite, read: Operation, writes: list[Operation], is_settled: bool
+    ) -> bool:
+        """Return whether a read of all servers, dead or alive, would miss this write too."""
+        model, missed = self._model, write.operation
+        copies = copies_of(model, read.key).stored
+        is_reported = not self._is_real or missed.end_ms + LATE_EVENTS_MS < read.end_ms
+        is_delayed = any(link.loss < 1 for link in model.links.values()) or self._faults.holds_messages
+        is_paused = any(node.state in ("paused", "starting") for node in model.nodes.values())
+        if is_delayed or is_paused or not is_reported or not all(copy.known for copy in copies):
+            return False
+        if self.world.stage.calls or self.world.stage.journal:  # it may wait in a log, or in a table of hints
+            traced = model.operations.get(write.op)
+            if not is_settled and not (traced and traced.stored_on()):
+                return False
+        later = [one for one in writes if not one.before(missed)]
+        if any(one.value is None or one.mortal or len(one.value) > e.PREVIEW for one in later):
+            return False
+        everywhere = replace(read, found=tuple({value for copy in copies for value in copy.values}))
+        return missed_write(everywhere, known_to(read, writes)) is missed
+
+    def _report_incomplete(self) -> None:
+        if not self._is_incomplete:
+            self._is_incomplete = True
+            self.world.tell(e.HistoryIncomplete(self.world.at_ms(), NodeId("")))
+
+
+def _explain(writes: list[Operation], read: Operation) -> bool:
+    """Return whether each value that the read has found is that of one of these writes."""
+    return {write.value for write in writes}.issuperset(read.found)

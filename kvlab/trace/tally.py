@@ -1,0 +1,60 @@
+"""Tally: how the requests of a cluster have ended, since its start."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+import msgspec
+
+from kvlab.trace.events import AnomalyFound
+
+LOST_MAX = 1000
+"""Lost writes to remember, so each counts once, however many reads miss it."""
+
+
+class Tally(msgspec.Struct):
+    answered: int = 0
+    refused: int = 0
+    """Failed writes, and reads with any error."""
+    unknown: int = 0
+    old: int = 0
+    """Answers that disagree with an acknowledged write, unless that write is lost."""
+    lost: int = 0
+    """Acknowledged writes that no server has any more."""
+    is_complete: bool = True
+    """Whether each read was checked."""
+    broken: AnomalyFound | None = None
+    """The first anomaly that the store had promised to prevent."""
+    counted: dict[tuple[bytes, bytes | None], None] = {}
+    """The keys and values of the last lost writes."""
+
+    def copy(self) -> Tally:
+        return msgspec.structs.replace(self, counted=self.counted.copy())
+
+    def count_request(self, kind: str, outcome: str) -> None:
+        if outcome == "ok":
+            self.answered += 1
+        elif outcome == "failed" or kind == "get":
+            self.refused += 1
+        else:
+            self.unknown += 1
+
+    def count_anomaly(self, anomaly: AnomalyFound) -> None:
+        if anomaly.is_lost:
+            self.count_lost(anomaly.key, [anomaly.value])
+        else:
+            self.old += 1
+        if not anomaly.excuse:
+            self.broken = self.broken or anomaly
+
+    def count_lost(self, key: bytes, values: Iterable[bytes | None]) -> None:
+        for value in values:
+            if (key, value) not in self.counted:
+                self.lost += 1
+                self.counted[key, value] = None
+            if len(self.counted) > LOST_MAX:
+                del self.counted[next(iter(self.counted))]
+
+    def note_write(self, key: bytes, value: bytes | None) -> None:
+        """A value that is written again can be lost again."""
+        self.counted.pop((key, value), None)
