@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from msgspec.structs import replace
+
 from kvlab.lab.captions.background_events import starting
 from kvlab.lab.captions.scene_caption import repair_advice, sentence
 from kvlab.lab.drivers.seek_targets import Moment
 from kvlab.lab.picture.animation import Film
+from kvlab.lab.screen.advice import advice_after
 from kvlab.lab.tabs.view_model import Caption, View
 from kvlab.lab.tour_runner import TourRunner
 from kvlab.lab.tours.tour import NO_TOUR, Offer
@@ -30,12 +33,20 @@ def caption_of(view: View, film: Film, touring: TourRunner) -> Caption:
         return Caption(said, "Go back to your own cluster.", "come_back")
     if advice := repair_advice(view.model):
         return Caption(said, advice)
-    if view.has_data_dir:
-        return Caption(said, NO_TOUR)
-    return _of_offer(touring.offer(), said)
+    usual = (
+        Caption(said, NO_TOUR) if view.has_data_dir else _of_offer(touring.offer(), said, touring.has_checked)
+    )
+    is_yours = touring.runner.own_line == touring.runner.lines_begun
+    return replace(usual, advice=advice_after(view, film.op)) if is_yours else usual
 
 
-def _of_offer(offer: Offer, said: str) -> Caption:
+def _of_offer(offer: Offer, said: str, has_checked: bool) -> Caption:
+    if offer.task_check is not None and (offer.over or not has_checked):
+        step = "Run the check that shows why." if offer.task_check else "Run the checks."
+        said = str(offer.stopped or offer.ending or said)
+        return Caption(
+            said, step, f"run_check {offer.task_check}", ends_tour=offer.over and not offer.task_check
+        )
     if offer.check is not None:
         return Caption(
             str(offer.stopped), "The tour stops here. Check your code.", f"check_piece {offer.check}"

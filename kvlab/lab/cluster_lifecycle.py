@@ -22,6 +22,8 @@ class Runner:
         self.player, self.notices = Player(driver, animate=animate), Notices()
         self.dirty = True  # something on the screen has changed
         self.lines_begun = 0
+        self.own_line = 0
+        """The number of the last line that you gave yourself, unless it only chose a picture."""
         self.past_refusal = ""  # why the past takes no commands, if that isn't up to the driver
         self._started = False
         self._early: list[str] = []  # typed before the nodes were up
@@ -129,6 +131,8 @@ class Runner:
                 self._early += lines[i:]
                 self.say(f"{line}: this will run as soon as the nodes are up.")
                 return
+            if line.partition(" ")[0] != "show":
+                self.own_line = self.lines_begun + 1
             await self.do(line, result)
 
     async def do(self, text: str, result: Callable[[Step], str] = failure_of) -> bool:

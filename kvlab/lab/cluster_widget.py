@@ -20,6 +20,7 @@ from textual.widget import Widget
 from kvlab import stages
 from kvlab.lab.drawing.theme import BACKGROUND, TEXT
 from kvlab.lab.input_controller import Controls
+from kvlab.lab.picture.animation import GLANCE_S
 from kvlab.lab.widgets import CommandLine, LabCanvas
 
 if TYPE_CHECKING:
@@ -54,9 +55,11 @@ class ClusterPane(Widget, can_focus=True):
     """
     BINDINGS: ClassVar[list[BindingType]] = [
         # These run before all keys that wait in a queue: the next key already belongs to the other widget.
-        Binding("colon", "open_line('command', ':')", priority=True),
+        Binding("colon", "open_line('command')", priority=True),
         Binding("ctrl+s", "open_line('save')", priority=True),
-        Binding("slash", "open_line('go_to', '/')", priority=True),
+        Binding("slash", "open_line('go_to')", priority=True),
+        Binding("K", "open_line('put_any')", priority=True),
+        Binding("G", "open_line('get_any')", priority=True),
         Binding("escape", "leave_line(False)", priority=True),
         Binding("enter,ctrl+j", "leave_line(True)", priority=True),
     ]
@@ -67,7 +70,7 @@ class ClusterPane(Widget, can_focus=True):
         self._canvas, self._line = LabCanvas(), CommandLine()
         self._drawn = 0  # events
         self._ticked_s = time.monotonic()
-        self._rests_until_s = 0.0
+        self._rests_until_s = self._drawn_s = 0.0
         controls.handlers |= {
             "command": self._line.open,
             "save": lambda: self._line.open("save "),
@@ -109,6 +112,8 @@ class ClusterPane(Widget, can_focus=True):
         driver, player = runner.driver, runner.player
         if player.hidden or driver.paused:  # the other tabs show every event, and the header counts them
             runner.dirty |= driver.timeline.end != self._drawn or self.controls.counts_time
+        elif now_s >= self._drawn_s + GLANCE_S and self.controls.has_panels:  # one of them may show gossip
+            runner.dirty |= driver.timeline.end != self._drawn
         smooth = player.slow_motion and player.film.moves and not player.film.crowded
         if runner.dirty and (smooth or player.replay or now_s >= self._rests_until_s):
             self.draw()
@@ -119,6 +124,7 @@ class ClusterPane(Widget, can_focus=True):
         """Draw the lab now, unless the pane is hidden."""
         if self.display and self.size.area:
             self.controls.size, self._drawn = self.size, self.controls.driver.timeline.end
+            self._drawn_s = time.monotonic()
             self._canvas.show(self.controls.draw().rows())
 
     # -- keys and the mouse ------------------------------------------------------------------------
@@ -126,7 +132,17 @@ class ClusterPane(Widget, can_focus=True):
     def act(self, name: str) -> None:
         """Do what a click or the palette asks for, and draw it at once."""
         self.controls.act(name)
+        self._follow_prompt()
         self.draw()
+
+    def _follow_prompt(self) -> None:
+        """Open the line for a question that needs a text, and close it when that question is gone."""
+        prompt = self.controls.text_prompt
+        if prompt is not None and not (self._line.display and prompt is self._line.prompt):
+            self._line.open(prompt=prompt)
+        elif prompt is None and self._line.display and self._line.prompt is not None:
+            self._line.display = False
+            self.screen.set_focus(self)
 
     def on_key(self, event: ui.Key) -> None:
         """Take the lab's keys. The others go on to the screen."""
@@ -149,7 +165,7 @@ class ClusterPane(Widget, can_focus=True):
         self._point_at("")
 
     def _point_at(self, action: str) -> None:
-        pointed = action if action.startswith("!") else ""
+        pointed = action if action.startswith(("!", "server ", "customer ", "connect ")) else ""
         if pointed != self.controls.pointed:
             self.controls.pointed = pointed
             self.draw()
@@ -168,40 +184,38 @@ class ClusterPane(Widget, can_focus=True):
         """In the open command line, `:` is only a character, and Enter runs the line."""
         return self._line.display == (action == "leave_line")
 
-    async def action_open_line(self, name: str, character: str = "") -> None:
-        """Open the command line, unless the keys before this one have begun a text, such as `cart:7`."""
+    async def action_open_line(self, name: str) -> None:
         await _keys_taken(self)
-        if character and self.controls.takes_text:
-            self._type(character)
-        else:
-            self.act(name)
-
-    def _type(self, text: str) -> None:
-        for character in text:
-            self.controls.press(character, character)
-        self.draw()
+        self.act(name)
 
     async def action_leave_line(self, do: bool) -> None:
-        """Close the command line, and do what it says."""
-        await _keys_taken(self._line)
-        self._line.display = False
-        self.screen.set_focus(self)
-        if do:
-            self._line.enter()
+        """Close the line, and do what it says."""
+        line = self._line
+        await _keys_taken(line)
+        line.display = False
+        if line.prompt is not None and do:
+            self.controls.answer(lambda: line.value)
+        elif line.prompt is not None:
+            self.controls.close_prompts()
+        elif do:
+            line.enter()
+        self._follow_prompt()
+        if not line.display:
+            self.screen.set_focus(self)
+        self.draw()
 
     def on_focus(self) -> None:
-        """Close the command line when you click next to it."""
-        if self.app.focused is self:
+        """Close the line when you click next to it."""
+        if self.app.focused is self and self._line.display:
             self._line.display = False
+            self.controls.close_prompts()
+            self.draw()
 
     def on_paste(self, event: ui.Paste) -> None:
-        """Open the command line for pasted text, unless a question takes it."""
+        """Open the command line for pasted text."""
         event.stop()
-        if self.controls.takes_text:
-            self._type("".join(filter(str.isprintable, event.text)))
-        else:
-            self._line.open()
-            self._line.paste(event.text)
+        self._line.open()
+        self._line.paste(event.text)
 
     def on_command_line_entered(self, entered: CommandLine.Entered) -> None:
         self.controls.begin(self.controls.do_typed(entered.lines))

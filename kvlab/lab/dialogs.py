@@ -10,13 +10,9 @@ from collections.abc import Callable, Generator
 from typing import TypeAlias
 
 from kvlab.copies import Key
-from kvlab.facts.stale_replicas import copies_of
-from kvlab.lab import sample_writes
 from kvlab.lab.drawing.format_values import printable
-from kvlab.lab.node_picker import NumberPrompt, SidesPrompt
-from kvlab.lab.prompts import Prompt, TextPrompt, YesPrompt
+from kvlab.lab.prompts import NumberPrompt, Prompt, SidesPrompt, TextPrompt, YesPrompt
 from kvlab.lab.tabs.view_model import View
-from kvlab.text.script_words import quoted
 
 Dialog: TypeAlias = Generator[Prompt, str, str]
 See: TypeAlias = Callable[[], View]
@@ -29,12 +25,12 @@ KEY_SHOWN = 16
 class OpenDialog:
     """A dialog that waits for the answer to its `question`."""
 
-    def __init__(self, dialog: Dialog) -> None:
+    def __init__(self, dialog: Dialog, name: str = "") -> None:
         self._dialog, self.question = dialog, next(dialog)
+        self.name = name  # of the action that asks
 
-    def press(self, key: str, character: str) -> str | None:
-        """Take a key. After the last answer, return the dialog's result. Raises UserError for a wrong one."""
-        answer = self.question.press(key, character)
+    def answer(self, answer: str | None) -> str | None:
+        """Take the answer to the question, if it's complete. After the last one, return the result."""
         if answer is not None:
             try:
                 self.question = self._dialog.send(answer)
@@ -45,15 +41,14 @@ class OpenDialog:
 
 def write_any_key(see: See) -> Dialog:
     key = yield from _which_key("write", see().key)
-    stored = [value for copy in copies_of(see().model, key).stored for value in copy.values]
-    suggestion = sample_writes.next_value(key, stored)
+    suggestion = see().customers.next_value(see().model, key)
     value = yield TextPrompt(f"value of {printable(key, KEY_SHOWN)}", suggestion)
-    return f"put {quoted(key)} {quoted(value or suggestion)}"
+    return see().customers.put_line(see().model, key, value or suggestion)
 
 
 def read_any_key(see: See) -> Dialog:
     key = yield from _which_key("read", see().key)
-    return f"get {quoted(key)}"
+    return see().customers.get_line(see().model, key)
 
 
 def _which_key(verb: str, on_screen: Key) -> Generator[Prompt, str, Key]:

@@ -22,16 +22,18 @@ from kvlab.lab.actions import Action, load_line, load_rate
 from kvlab.lab.captions.scene_caption import sentence
 from kvlab.lab.choose_caption import caption_of
 from kvlab.lab.cluster_lifecycle import Runner
+from kvlab.lab.customer_keys import CustomerKeys
 from kvlab.lab.defaults import default_config
 from kvlab.lab.dialogs import Dialog, OpenDialog
 from kvlab.lab.drawing.canvas import Canvas, Size
+from kvlab.lab.drawing.server_clicks import click_on, clicked_server
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.drivers.base import Driver
-from kvlab.lab.node_picker import NumberPrompt
+from kvlab.lab.drivers.customers import Customers
 from kvlab.lab.picture.scene import Scene, scene_of
-from kvlab.lab.prompts import TextPrompt
-from kvlab.lab.screen import help_pages
-from kvlab.lab.screen.compose import compose, page_size
+from kvlab.lab.prompts import NumberPrompt, SidesPrompt, TextPrompt
+from kvlab.lab.screen import help_pages, panels
+from kvlab.lab.screen.compose import compose, page_size, with_caption
 from kvlab.lab.screen.recent_notices import full_text
 from kvlab.lab.selection import Selection
 from kvlab.lab.tabs.build_view import view_of
@@ -41,8 +43,11 @@ from kvlab.lab.tabs.view_model import Caption, Tab, View
 from kvlab.lab.tour_runner import TourRunner
 from kvlab.lab.tours.tour import check_command, next_tour
 from kvlab.lab.typed_commands import explained, failure_of
+from kvlab.messages import NodeId
 from kvlab.script.help import Page, help_on
 from kvlab.script.load_generator import KEYS
+from kvlab.trace.cluster_state import Model
+from kvlab.trace.tally import Tally
 
 Begin: TypeAlias = Callable[[Coroutine[Any, Any, None]], "asyncio.Task[None]"]
 """Does work in the background."""
@@ -66,8 +71,12 @@ class Controls:
         self.dialog: OpenDialog | None = None  # its result is an action
         self.selection = Selection()
         self.keys: list[Action] = list(actions.ACTIONS)  # the first one that fits a key counts
+        self.window_keys = ""  # the characters that the window around the lab takes
         self.view_filters: list[Callable[[View], View]] = []  # others' last word on each view
         self.compose: Callable[[View, Size, Theme, Scene], Canvas] = compose  # a demo has its own
+        self.wants_panels: Callable[[], bool] = lambda: True  # in a large window, until you press L
+        self._other_choice: Model | None = None
+        self._lines_before = 0  # of this cluster
         self._confirm: tuple[str, Callable[[], object]] | None = None  # a question, and what y does
         self._help = 0
         self._heartbeats = self._covered = False
@@ -75,7 +84,8 @@ class Controls:
         self._page: Callable[[View], Page] | None = None  # made again for each picture
         self._source: Source | None = None  # the file that runs, read when you open the code tab
         self._tab_before: Tab = "cluster"
-        self._config = self.driver.config
+        self._config, self._model = self.driver.config, self.driver.timeline.newest
+        self._source_of: object = None  # the `_lives` for which the panels have read it
         self.handlers: dict[str, Callable[..., object]] = {
             "go_on": self._go_on,
             "skip_film": runner.player.skip,
@@ -99,11 +109,20 @@ class Controls:
             "faster": partial(self._change_speed, 1),
             "upwards": partial(self._choose, -1),
             "downwards": partial(self._choose, 1),
-            "earlier": lambda: self.selection.move_op(self.view(), -1),
-            "later": lambda: self.selection.move_op(self.view(), 1),
+            "earlier": partial(self._choose_request, -1),
+            "later": partial(self._choose_request, 1),
+            "server": lambda node: self.say(f"{node} isn't running, and can't be restarted now."),
+            "run_check": lambda *check: begin(self._run_check(*check)),
+            "layout": self._toggle_panels,
             "event_before": lambda: self.selection.move_event(self.view(), -1),
             "event_after": lambda: self.selection.move_event(self.view(), 1),
         }
+        self._customer_keys = CustomerKeys(runner, self.view, self._ask)
+        self.handlers |= self._customer_keys.handlers
+
+    @property
+    def customers(self) -> Customers:
+        return self._customer_keys.customers
 
     @property
     def driver(self) -> Driver:
@@ -137,17 +156,46 @@ class Controls:
     def draw(self) -> Canvas:
         """Draw the lab in `size`."""
         self.runner.dirty = False
-        scene = scene_of(self.runner.player.on_screen)
-        return self.compose(self.view(captioned=True), self.size, self.theme, scene)
+        view, film = self.view(captioned=True), self.runner.player.on_screen
+        customers = None if view.moment.in_past or view.replaying else view.customers
+        if not view.has_panels:
+            return self.compose(view, self.size, self.theme, scene_of(film, customers))
+        if self._source_of != (lives := self._lives()):  # a node reads your file when it starts
+            self._source_of = lives
+            self._read_source()
+        four = panels.panels_of(view, film, customers)
+        return compose(view, self.size, self.theme, four.servers, partial(with_caption, four=four))
+
+    @property
+    def has_panels(self) -> bool:
+        return self.tab == "cluster" and panels.has_room(self.size) and self.wants_panels()
+
+    def _notice_other_cluster(self) -> None:
+        """Another cluster has other operations, and maybe other code."""
+        before, config = self._model, self.driver.config
+        self._model = self.driver.timeline.newest
+        if config is self._config:
+            return
+        is_other_choice = config.stage == before.config.stage and config.choice != before.config.choice
+        self._other_choice = before if is_other_choice else None
+        self._config, self.selection = config, Selection()
+        self._source = self._source_of = None
+        self._lines_before = self.runner.lines_begun
+        if self.tab == "code":
+            self._read_source()
+
+    def _tally(self) -> Tally | None:
+        """A tour stays calm: the count appears with your own first line, or with the first bad answer."""
+        tally = (self.runner.player.film.model if self.tab == "cluster" else self.driver.model).tally
+        is_yours = (
+            self.runner.own_line > self._lines_before or self.runner.own_line == self.runner.lines_begun > 0
+        )
+        return tally if is_yours or tally.old or tally.lost or self.has_panels else None
 
     def view(self, *, captioned: bool = False) -> View:
         """Return what the screen shows now. Only the whole screen needs the caption."""
+        self._notice_other_cluster()
         runner, driver, chosen = self.runner, self.driver, self.selection
-        if driver.config is not self._config:  # another cluster has other operations, and maybe other code
-            self._config, self._source = driver.config, None
-            chosen = self.selection = Selection()
-            if self.tab == "code":
-                self.begin(self._read_source())
         model, film, pictured = driver.model, runner.player.film, self.tab == "cluster"
         chosen.follow(next(reversed(model.operations), None), driver.timeline.at)
         view = view_of(model, chosen.op, driver.shown_ms(), film.key if pictured else chosen.key)
@@ -159,6 +207,7 @@ class Controls:
             view,
             simulated=driver.kind == "sim",
             has_data_dir=driver.has_data_dir,
+            is_fixed=bool(driver.fixed),
             replaying=runner.player.replay is not None,
             ready=runner.ready and not starting,
             moment=driver.moment(),
@@ -168,7 +217,13 @@ class Controls:
             notices=tuple(runner.notices.kept),
             help=self._help,
             tab=self.tab,
-            pointed="" if runner.why_not_do() else self.pointed,
+            has_room_for_panels=panels.has_room(self.size),
+            has_panels=self.has_panels,
+            customers=self.customers,
+            tally=self._tally(),
+            other_choice=self._other_choice,
+            asks_for_text=self.text_prompt is not None,
+            pointed="" if runner.why_not_do() else self._on_a_server(self.pointed),
             chosen=chosen.event,
             source=self._source,
             keys=all_keys(model) if self.tab == "data" else (),
@@ -197,9 +252,10 @@ class Controls:
     # -- keys and clicks -----------------------------------------------------------------------------
 
     @property
-    def takes_text(self) -> bool:
-        """Whether each character is part of an answer, and so no key of the lab."""
-        return self.dialog is not None and isinstance(self.dialog.question, TextPrompt)
+    def text_prompt(self) -> TextPrompt | None:
+        """The open question, if you must type its answer."""
+        question = self.dialog and self.dialog.question
+        return question if isinstance(question, TextPrompt) else None
 
     def press(self, key: str, character: str = "") -> bool:
         """Do what this key does, named as Textual names it. Returns whether it does anything here."""
@@ -211,18 +267,26 @@ class Controls:
             if key in ("y", "n", "escape"):
                 return True
         if self.dialog is not None and self.dialog.question.takes(key, character):
-            self._answer(self.dialog, key, character)
+            self.answer(partial(self.dialog.question.press, key, character))
             return True
         if key == "escape":
             return self._cancel()
         fitting = [action for action in self.keys if key in action.key.split(",")]
         if fitting:
             self.act(next((one for one in fitting if not one.tabs or self.tab in one.tabs), fitting[0]).name)
+        elif character.isascii() and character.isprintable() and character not in self.window_keys:
+            self.close_prompts()
+            self.say(f"The key {character} does nothing here. ? shows the keys.")
+            return True
         return bool(fitting)
 
     def act(self, name: str) -> None:
         """Do an action. If it doesn't work now, say why."""
         self.runner.dirty, self._confirm = True, None
+        name, question = self._on_a_server(name) or name, self.dialog and self.dialog.question
+        if isinstance(question, NumberPrompt | SidesPrompt) and (node := clicked_server(name)):
+            self.answer(partial(question.click, node))
+            return
         dialog, self.dialog = self.dialog, None
         page, self._page = self._page, None  # any key closes the page
         if name == "quit" and dialog is not None:  # q leaves the question, not the lab
@@ -251,7 +315,16 @@ class Controls:
                 self._do(action)
             else:
                 handler, *arguments = name.split()
-                self.handlers[handler](*arguments)
+                if handler not in ("customer", "connect") or not self._is_refused(actions.find(handler)):
+                    self.handlers[handler](*arguments)
+
+    def _on_a_server(self, action: str) -> str:
+        """Return what a click on a server's name does now. Any other action stays as it is."""
+        verb, _, name = action.partition(" ")
+        if verb != "server":
+            return action
+        node = self.driver.model.nodes.get(NodeId(name))
+        return "" if node is None else click_on(node.node, node.state)
 
     def _run(self, action: str) -> None:
         self.pointed = ""
@@ -277,23 +350,34 @@ class Controls:
         replay, player.replay = player.replay, None
         return replay is not None and name in ("go_on", "next")
 
-    def _do(self, action: Action) -> None:
-        view = self.view()
-        if refusal := action.refusal(view):
+    def _is_refused(self, action: Action) -> bool:
+        """Return whether an action doesn't work now, and say why."""
+        if refusal := action.refusal(self.view()):
             key = self.theme.key(action.shown_key or action.key)
             self.say(f"{key} ({action.label}) doesn't work now: {refusal}.")
-        elif action.nodes is not None:
-            self.dialog = OpenDialog(self._which_node(action, action.nodes(view)))
+        return bool(refusal)
+
+    def _do(self, action: Action) -> None:
+        if self._is_refused(action):
+            return
+        view = self.view()
+        if action.nodes is not None:
+            self._ask(self._which_node(action, action.nodes(view)), action.name)
         elif action.dialog is not None:
-            self.dialog = OpenDialog(self._for_the_cluster(action.dialog(self.view)))
+            self._ask(self._for_the_cluster(action.dialog(self.view)))
         elif action.replaces_for:
             self.ask_before_replacing(action.replaces_for, self.handlers[action.name])
+        elif action.tab == self.tab != "code":  # that one reads your file again
+            self.say(f"Tab {action.key} is open already.")
         elif action.tab is not None:
             self.open_tab(action.tab)
         elif action.line is not None:
             self.act(f"!{action.line(view, '')}")
         else:
             self.handlers[action.name]()
+
+    def _ask(self, dialog: Dialog, name: str = "") -> None:
+        self.dialog = OpenDialog(dialog, name)
 
     def _which_node(self, action: Action, names: Sequence[str]) -> Dialog:
         name = yield NumberPrompt(action.label, names, action.asks)
@@ -303,10 +387,13 @@ class Controls:
     def _for_the_cluster(dialog: Dialog) -> Dialog:
         return f"!{(yield from dialog)}"
 
-    def _answer(self, dialog: OpenDialog, key: str, character: str) -> None:
-        self.dialog, self.runner.dirty = None, True  # a wrong answer ends it, too
+    def answer(self, answer: Callable[[], str | None]) -> None:
+        """Answer the open question. `answer` returns None if it's incomplete, and may raise UserError."""
+        dialog, self.dialog, self.runner.dirty = self.dialog, None, True  # a wrong answer ends it, too
+        if dialog is None:
+            return
         with explained("", self.say):
-            action = dialog.press(key, character)
+            action = dialog.answer(answer())
             if action is None:
                 self.dialog = dialog
             else:
@@ -333,7 +420,7 @@ class Controls:
 
     def scroll(self, by: int) -> None:
         """Move through the list of the open tab, as the mouse wheel does."""
-        if self.tab in ("operation", "code"):
+        if self.tab in ("operation", "code") or self.has_panels:
             self.act("event_before" if by < 0 else "event_after")
         elif self.tab in ("data", "messages", "load"):
             self.act("upwards" if by < 0 else "downwards")
@@ -364,6 +451,8 @@ class Controls:
         """Take the step that the caption offers."""
         if do := self.view(captioned=True).caption.do:
             self.act(do)
+        else:
+            self.say("There is no next step now. ? shows the keys.")
 
     def _take_step(self) -> None:
         """Take the tour's next step. If that replaces a cluster that isn't the tour's own, ask first."""
@@ -393,6 +482,12 @@ class Controls:
         """Say how to check this piece of the cluster. The book can do that itself."""
         self.say(f"In another terminal, run: {check_command(self.driver.config, chapter)}")
 
+    async def _run_check(self, check: str = "") -> None:
+        width, height = page_size(self.size)
+        report = await self.touring.check(check, (width - 2, height - 1))
+        if report is not None and self.dialog is None and self._confirm is None:
+            self._read(report)
+
     def open_tab(self, tab: Tab) -> None:
         """Open this tab, and remember the last one for `m`."""
         self._tab_before = self.tab if self.tab != "operation" else "cluster"
@@ -403,18 +498,38 @@ class Controls:
         if tab == "code" and (
             self._source is None or self.driver.config.own_code or not self.driver.config.number
         ):
-            self.begin(self._read_source())  # you may have edited your own
+            self._read_source()  # you may have edited your own
 
     def cover(self, covered: bool) -> None:
         """Say whether something else has the whole window. A hidden film doesn't make you wait."""
         self._covered, self.runner.dirty = covered, True
         self.runner.player.hidden = covered or self.tab != "cluster"
 
-    async def _read_source(self) -> None:
+    def _read_source(self) -> None:
         """Read the stage's file in a thread: importing and parsing it would stop the screen."""
-        config = self.driver.config
-        self._source = await asyncio.to_thread(source_of, stages.find(config.stage), config.own_code)
-        self.runner.dirty = True
+
+        async def read(config: ClusterConfig) -> None:
+            source = await asyncio.to_thread(source_of, stages.find(config.stage), config.own_code)
+            if config is self.driver.config:
+                self._source, self.runner.dirty = source, True
+
+        self.begin(read(self.driver.config))
+
+    def _lives(self) -> tuple[ClusterConfig, int]:
+        return self._config, sum(node.generation for node in self._model.nodes.values())
+
+    def _toggle_panels(self) -> None:
+        wants_them = not self.has_panels
+        self.wants_panels = lambda: wants_them
+        self.open_tab("cluster")
+
+    def _choose_request(self, by: int) -> None:
+        """Choose another operation. The panels all show one moment, so for them, go to its time."""
+        if self.has_panels:
+            self.selection.event = -1
+            self._look(self.driver.earlier_request if by < 0 else self.driver.later_request)
+        else:
+            self.selection.move_op(self.view(), by)
 
     def pause_time(self, paused: bool) -> None:
         """Stop time, or let it go on."""

@@ -24,7 +24,8 @@ from kvlab.lab.drivers.base import WorldDriver
 from kvlab.lab.drivers.simulated import BUDGET_S
 from kvlab.lab.terminal.signals import ending_signals
 from kvlab.lab.tours.run_step import Stepper, verb
-from kvlab.lab.tours.tour import NO_TOUR, Tour, check_command
+from kvlab.lab.tours.task_check import check_line
+from kvlab.lab.tours.tour import NO_TOUR, Offer, Tour, check_command
 from kvlab.lab.typed_commands import do_line, explained, result_of
 from kvlab.script.commands import StartCluster
 from kvlab.script.help import help_on
@@ -132,6 +133,7 @@ class Plain:
             self.print(f"{offer.stopped}\nSo the tour stops here.")
             if offer.check is not None:
                 self.print(f"To find the mistake, run: {check_command(self.driver.config, offer.check)}")
+            self._name_check(offer)
             self.print("To try this step again on a fresh cluster, type: next")
             return
         if not offer.over:
@@ -139,6 +141,12 @@ class Plain:
             return
         following = f" For the next one, type quit, then: kvlab lab {offer.next_stage} --plain"
         self.print(f"{offer.ending}\nThis tour is over.{following if offer.next_stage else ''}".lstrip())
+        self._name_check(offer)
+
+    def _name_check(self, offer: Offer) -> None:
+        if offer.task_check is not None:
+            goal = "To see why" if offer.task_check else "To try more"
+            self.print(f"{goal}, run: {check_line(self.driver.config, offer.task_check)}")
 
     async def line(self) -> str | None:
         """Wait for the next line of the input. Returns None when it has ended."""

@@ -5,10 +5,10 @@ A key has Textual's name, such as `enter`. A key that types something also has i
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Protocol
 
-TEXT_SHOWN = 24
-"""Characters of a text that its prompt shows: the last ones."""
+from kvlab.errors import UserError
 
 
 class Prompt(Protocol):
@@ -26,25 +26,15 @@ class Prompt(Protocol):
 
 
 class TextPrompt:
-    """Asks for a text. Enter alone takes the suggestion."""
+    """Asks for a text. It takes no keys: you type into the window's input. "" takes the suggestion."""
 
     def __init__(self, question: str, suggestion: str) -> None:
-        self.question, self.suggestion = question, suggestion
-        self.typed = ""
-
-    @property
-    def prompt(self) -> str:
-        keys = "Enter" if self.typed else f"Enter: {_end_of(self.suggestion)}"
-        return f"{self.question}? {_end_of(self.typed)}_   ({keys}, Esc: none)"
+        self.prompt, self.suggestion = f"{question}?", suggestion
 
     def takes(self, key: str, character: str = "") -> bool:
-        return key in ("enter", "backspace") or (character != "" and character.isprintable())
+        return False
 
     def press(self, key: str, character: str = "") -> str | None:
-        """Return what was typed, which is "" for the suggestion."""
-        if key == "enter":
-            return self.typed
-        self.typed = self.typed[:-1] if key == "backspace" else self.typed + character
         return None
 
 
@@ -61,5 +51,92 @@ class YesPrompt:
         return key
 
 
-def _end_of(text: str) -> str:
-    return text if len(text) <= TEXT_SHOWN else f"…{text[1 - TEXT_SHOWN :]}"
+class NumberPrompt:
+    """Asks for one of these names by its number, digit by digit: a node, or a step of a demo."""
+
+    def __init__(self, verb: str, names: Sequence[str], asks: str = "which node") -> None:
+        self.verb, self.names, self.asks = verb, names, asks
+        self.numbers = " ".join(name.removeprefix("n") for name in names)
+        self.typed = ""
+
+    @property
+    def prompt(self) -> str:
+        return f"{self.verb} {self.asks}? {self.numbers}   (Esc or q: none) {self.typed}"
+
+    def takes(self, key: str, character: str = "") -> bool:
+        return key.isdecimal() or key in ("enter", "backspace")
+
+    def press(self, key: str, character: str = "") -> str | None:
+        """Return the name as soon as it's clear which one is meant.
+
+        Enter ends a number that could go on, such as 1 if there's also n10.
+        """
+        if key == "backspace":
+            self.typed = self.typed[:-1]
+            return None
+        self.typed += key if key != "enter" else ""
+        name = f"n{self.typed}" if self.asks == "which node" else self.typed
+        longer = any(other.startswith(name) and other != name for other in self.names)
+        if name in self.names and (key == "enter" or not longer):
+            return name
+        if name not in self.names and not longer:
+            raise UserError(f"{self.verb} {name}: that's not possible. Choose one of {self.numbers}")
+        return None
+
+    def click(self, name: str) -> str | None:
+        """Take a click on a server."""
+        if name not in self.names:
+            raise UserError(f"{self.verb} {name}: that's not possible. Choose one of {self.numbers}")
+        return name
+
+
+class SidesPrompt:
+    """Asks for the two sides of a cut. A node's number moves it to the other side, and Enter ends."""
+
+    def __init__(self, names: Sequence[str]) -> None:
+        self.names = names
+        self._left: list[str] = []
+        self._number = NumberPrompt("move", names)
+
+    @property
+    def sides(self) -> str:
+        """The sides as `partition` takes them."""
+        left = [name for name in self.names if name in self._left]
+        right = [name for name in self.names if name not in self._left]
+        return " ".join((*left, "|", *right))
+
+    @property
+    def _has_two_sides(self) -> bool:
+        return 0 < len(self._left) < len(self.names)
+
+    @property
+    def prompt(self) -> str:
+        if self._number.typed:
+            keys = f"{self._number.typed}: a digit, or Enter"
+        else:
+            keys = "Enter cuts" if self._has_two_sides else "a number moves a node"
+        return f"cut {self.sides}   ({keys}, Esc: none)"
+
+    def takes(self, key: str, character: str = "") -> bool:
+        return self._number.takes(key)
+
+    def press(self, key: str, character: str = "") -> str | None:
+        if self._number.typed or key.isdecimal():
+            if name := self._number.press(key):
+                self._move(name)
+        elif key == "backspace":
+            del self._left[-1:]
+        elif self._has_two_sides:
+            return self.sides
+        return None
+
+    def click(self, name: str) -> str | None:
+        self._move(name)
+        return None
+
+    def _move(self, name: str) -> None:
+        self._number.typed = ""
+        if name in self._left:
+            self._left.remove(name)
+        else:
+            self._left.append(name)

@@ -1,29 +1,61 @@
-"""What Ann writes next: a cart that grows, such as `milk,bread`, or a gift card that pays."""
+"""What a customer writes next: a cart that grows, such as `milk,bread`, or a gift card that pays."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+import re
+from collections.abc import Sequence
 
-from kvlab.lab.picture.gift_card import CARD, dollars
+from kvlab.copies import Key
 
 CART = b"cart:42"
 GROCERIES = ("milk", "bread", "eggs", "butter")
-PRICE, LOAD = 10, 100
+BENS_GROCERIES = ("eggs", "butter", "bread", "milk")
+PRICE, BENS_PRICE, LOAD = 10, 20, 100
 """Dollars."""
+AMOUNT = re.compile(rb"(\$?)(\d{1,6})")
+CARD = b"card:"
 
 
-def next_value(key: bytes, values: list[bytes]) -> str:
-    """Return the next cart, or what is left on a gift card after one more payment. Then load it again."""
-    amounts = [amount for value in values if (amount := dollars(key, (value,))) is not None]
-    if not amounts and not key.startswith(CARD):
-        return next_cart(values)
-    left = min(amounts, default=0) - PRICE
-    sign = "" if any(value.isdigit() for value in values) else "$"
-    return f"{sign}{left if left >= 0 else LOAD}"
+def dollars(key: Key, values: tuple[bytes, ...]) -> int | None:
+    """Return the amount, if these are one value such as $40. Under a key such as card:7, 40 is one too."""
+    found = AMOUNT.fullmatch(values[0]) if len(values) == 1 else None
+    return int(found[2]) if found and (found[1] or key.startswith(CARD)) else None
 
 
-def next_cart(values: Iterable[bytes]) -> str:
-    """Return a cart with the groceries of all these values, and one more. After a full cart, start over."""
-    has = {item for value in values for item in value.decode(errors="replace").split(",")}
-    new = next((item for item in GROCERIES if item not in has), None)
-    return ",".join(item for item in GROCERIES if item in has or item == new) if new else GROCERIES[0]
+def is_a_card(key: bytes, values: Sequence[bytes]) -> bool:
+    return key.startswith(CARD) or any(dollars(key, (value,)) is not None for value in values)
+
+
+def next_value(
+    key: bytes,
+    known: Sequence[bytes],
+    everywhere: Sequence[bytes] = (),
+    *,
+    is_ben: bool = False,
+    merges: bool = False,
+) -> str:
+    """Return the next cart, or what is left on a gift card after one more payment. Then load it again.
+
+    The customer has `known` these values. If they `merge`, siblings become one cart, with nothing new.
+    """
+    if is_a_card(key, known):
+        amounts = [amount for value in known if (amount := dollars(key, (value,))) is not None]
+        left = min(amounts, default=0) - (BENS_PRICE if is_ben else PRICE)
+        sign = "" if any(value.isdigit() for value in known) else "$"
+        return f"{sign}{left if left >= 0 else LOAD}"
+    has = _groceries(known)
+    if merges and has and all(_groceries([value]) != has for value in known):
+        return _cart(has)
+    wanted = BENS_GROCERIES if is_ben else GROCERIES
+    taken = _groceries(everywhere)
+    # Something that no server has comes first, so you can tell the two sides of a cut apart.
+    new = sorted((item for item in wanted if item not in has), key=lambda item: item in taken)
+    return _cart({*has, new[0]}) if new else wanted[0]
+
+
+def _groceries(values: Sequence[bytes]) -> set[str]:
+    return {item for value in values for item in value.decode(errors="replace").split(",")} & {*GROCERIES}
+
+
+def _cart(items: set[str]) -> str:
+    return ",".join(item for item in GROCERIES if item in items)

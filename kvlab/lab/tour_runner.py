@@ -3,12 +3,16 @@
 from __future__ import annotations
 
 import asyncio
+import sys
 from collections.abc import Callable
 
 from kvlab.lab.cluster_lifecycle import Runner
+from kvlab.lab.drawing.canvas import Size
 from kvlab.lab.picture.animation import SORT_S
 from kvlab.lab.tours.run_step import Interrupted, Stepper, verb
+from kvlab.lab.tours.task_check import report_of
 from kvlab.lab.tours.tour import Offer, Tour
+from kvlab.script.help import Page
 from kvlab.script.step_result import Step
 
 READ_S = 1.2
@@ -22,6 +26,8 @@ class TourRunner:
     def __init__(self, runner: Runner) -> None:
         self.runner, self.read_s = runner, READ_S
         self.busy = False  # a step is being taken
+        self._checking = ""  # what to say while a check of your file runs
+        self.has_checked = False  # since the last step
         self._stepper: _OnScreen | None = None
         self.on_end: Callable[[], None] = lambda: None  # called after the last step
         self.start_over()
@@ -50,7 +56,7 @@ class TourRunner:
     @property
     def waiting(self) -> str:
         """What the step waits for, if that takes longer than usual."""
-        return self._stepper.waiting if self._stepper else ""
+        return self._stepper.waiting if self._stepper else self._checking
 
     def offer(self) -> Offer:
         """Return the next step."""
@@ -66,7 +72,7 @@ class TourRunner:
         if self.busy or self.runner.driver.has_data_dir:
             return
         offer, tour = self.offer(), self._tour
-        self.busy = True
+        self.busy, self.has_checked = True, False
         stepper = self._stepper = _OnScreen(self.runner, self.read_s)
         try:
             if await stepper.take(tour, offer) and offer.then.number > offer.of:
@@ -77,6 +83,20 @@ class TourRunner:
             if tour is self._tour:
                 self._lines_begun += stepper.lines_begun
             self.busy, self._stepper, self.runner.dirty = False, None, True
+
+    async def check(self, name: str, room: Size) -> Page | None:
+        """Run a check of your chapter's file, or with "" all. Return its report, unless one runs already."""
+        self.has_checked = True
+        if sys.platform == "emscripten":  # a page can start no process
+            self.runner.say("To see that check, press Check on this chapter's page Build.")
+            return None
+        if self._checking:
+            return None
+        self._checking, self.runner.dirty = f"Running the check{'' if name else 's'} …", True
+        try:
+            return await report_of(self.runner.driver.config, name, room)
+        finally:
+            self._checking, self.runner.dirty = "", True
 
     async def settled(self, *, skip: bool = True) -> None:
         """Wait until the cluster has started, and the tour has ended its step. `skip`: without its film."""

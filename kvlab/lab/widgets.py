@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from rich.cells import cell_len
 from rich.style import Style
 from textual import events as ui
 from textual.geometry import Region
@@ -11,7 +12,9 @@ from textual.widget import Widget
 from textual.widgets import Input
 
 from kvlab.lab.drawing.canvas import Row
+from kvlab.lab.prompts import TextPrompt
 
+EXAMPLE = "put cart:7 tea via n2   (Esc: close)"
 PLAIN = Style()
 """Without any style, Textual's filter for NO_COLOR fails."""
 
@@ -39,7 +42,7 @@ class LabCanvas(Widget):
 
 
 class CommandLine(Input):
-    """Takes commands, typed or pasted. Up and down bring back older ones."""
+    """Takes commands, typed or pasted. Up and down bring back older ones. It also takes a prompt's answer."""
 
     class Entered(Message):
         """Commands to run, one after the other."""
@@ -49,16 +52,19 @@ class CommandLine(Input):
             self.lines = lines
 
     def __init__(self) -> None:
-        super().__init__(
-            placeholder="put cart:7 tea via n2   (Esc: close)", compact=True, select_on_focus=False
-        )
+        super().__init__(compact=True, select_on_focus=False)
+        self.prompt: TextPrompt | None = None  # that it answers, if it takes no command now
         self._typed: list[str] = []
         self._at = 0
         self.opened_at = 0.0  # on the clock of Textual's messages
 
-    def open(self, text: str = "") -> None:
-        """Show the line with this text in it."""
-        self.value = text
+    def open(self, text: str = "", prompt: TextPrompt | None = None) -> None:
+        """Show the line with this text in it. It leaves room for a prompt, which the canvas draws."""
+        self.prompt, self.value = prompt, text
+        self.placeholder = (
+            EXAMPLE if prompt is None else f"{prompt.suggestion}   (Enter takes that, Esc: none)"
+        )
+        self.styles.margin = (0, 0, 1, 0 if prompt is None else cell_len(prompt.prompt) + 1)
         self.cursor_position = len(text)
         self._at = len(self._typed)
         self.display, self.opened_at = True, Message().time
@@ -68,7 +74,7 @@ class CommandLine(Input):
         """Insert one line, so you can edit it. Run several lines at once."""
         first, *others = text.splitlines() or [""]
         self.replace(first, *self.selection)
-        if others:
+        if others and self.prompt is None:
             self.enter(*others)
             self.value = ""
 
@@ -87,7 +93,7 @@ class CommandLine(Input):
             self.post_message(self.Entered(lines))
 
     def on_key(self, event: ui.Key) -> None:
-        if event.key in ("up", "down") and self._typed:
+        if event.key in ("up", "down") and self._typed and self.prompt is None:
             self._at = min(max(0, self._at + (1 if event.key == "down" else -1)), len(self._typed))
             self.value = self._typed[self._at] if self._at < len(self._typed) else ""
             self.cursor_position = len(self.value)

@@ -72,7 +72,7 @@ class FaultLog:
                 self._add(event.at_ms, Fault.POWER)
             case e.NodeKilled() | e.NodeDied():
                 self.last_ms = event.at_ms
-            case e.NodeLeft(handed_over=False):
+            case e.NodeLeft(handed_over=False):  # its copies go with it
                 self._lose_a_disk(event.at_ms, Fault.AMNESIA)
             case e.ClockSkewed() if event.skew_ms:
                 self._add(event.at_ms, Fault.SKEW)

@@ -39,6 +39,7 @@ class Page(msgspec.Struct, frozen=True):
     title: str
     paragraphs: tuple[str, ...]
     short: bool = False
+    verbatim: bool = False  # each paragraph is a line, with its spaces
 
 
 def help_on(topic: str) -> Page:

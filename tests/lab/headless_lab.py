@@ -75,6 +75,7 @@ class Reader:
                 self.film.read(self.run.timeline, self.run.timeline.end)
                 self.film.skip()
         assert offer.mismatch(self.model) is None
+        self.tour.results |= {claim: claim.holds(self.model) for claim in offer.claims}
         self.tour.done(offer, self.model)
         self.watch()
         return offer

@@ -2,11 +2,13 @@
 
 import asyncio
 import io
+import re
 
 import pytest
 
 from kvlab.course.exercise_interface import exercise, our_mydb
 from kvlab.course.mydb.step_files import FILES
+from kvlab.course.mydb.task import task_named
 from kvlab.course.verdict_text import next_steps
 from kvlab.design.examples import AFTER_CHAPTER, example
 from kvlab.design.loader import declared
@@ -17,6 +19,8 @@ from kvlab.lab.tours.chapter_tours import CHAPTER_TOURS
 from kvlab.lab.tours.definitions import PLAIN
 from kvlab.world.sim import SimWorld
 from tests.lab.headless_lab import Reader
+from tests.lab.keyboard import open_lab
+from tests.monitor.files import FORGETS_THE_CONTEXT, KEEPS_ONE_SIBLING
 
 pytestmark = pytest.mark.long
 
@@ -64,7 +68,9 @@ def test_our_file_opens_on_its_picture_and_gets_through_its_bad_day(saved, step)
         *taken, _ = reader.offers()
         assert [one.text for one in taken] == [one.text for one in CHAPTER_TOURS[FILES[step - 1].step].steps]
         assert any(LAST_SENTENCES[step - 1] in sentence for sentence in reader.said[-6:]), reader.said[-6:]
-        assert reader.tour.offer(reader.model).ending.endswith(f"kvlab check {FILES[step - 1].step}")
+        assert reader.tour.offer(reader.model).task_check == ""
+        assert len(reader.tour.results) > 1
+        assert all(reader.tour.results.values()), reader.tour.results
 
 
 @pytest.mark.parametrize("step", [3, 4, 7], ids=["no @replicas", "one replica", "no @alive"])
@@ -85,6 +91,47 @@ def test_other_file_or_other_number_of_nodes_gets_the_plain_tour(saved):
 def test_tour_stops_where_a_wrong_file_makes_the_next_step_pointless(saved):
     text = printed(saved(8, ours=7), presses=3)
     assert "The tour expected that Ann's write gets an ok. It saw: the write is refused." in text
+
+
+def test_a_stopped_tour_names_the_server_and_the_check(saved):
+    text = printed(saved(9, ours=7), presses=4)
+    assert re.search(r"The tour expected that n\d has milk and bread", text)
+    assert "To see why, run: kvlab check mydb-9 --piece" in text
+    assert "--only repairs_again_and_again" in text
+
+
+@pytest.mark.parametrize(
+    ("step", "edit", "broke"),
+    [
+        (1, ("LIMIT = 3", "LIMIT = 4"), "the limit, evicting the oldest"),
+        (4, ("need=N", "need=2"), "no ok with two copies"),
+        (5, ("N, R, W = 3, 2, 2", "N, R, W = 3, 2, 1"), "no ok alone"),
+        (5, ("N, R, W = 3, 2, 2", "N, R, W = 3, 3, 2"), "a quick read, read repair"),
+        (6, KEEPS_ONE_SIBLING[1:], "both siblings"),
+        (6, FORGETS_THE_CONTEXT[1:], "replacing her own cart, both siblings, the merge"),
+    ],
+)
+def test_a_wrong_file_ends_its_tour_with_what_broke(saved, step, edit, broke):
+    assert f"Broke: {broke}. This tour is over. To see why, run:" in printed(
+        saved(step, edit=edit), presses=8
+    )
+
+
+def test_each_check_that_a_tour_names_is_one_of_its_task():
+    for name, tour in CHAPTER_TOURS.items():
+        claims = [*filter(None, [tour.opens]), *(claim for step in tour.steps for claim in step.claims)]
+        named = {claim.check for claim in claims} | {step.check for step in tour.steps if step.check}
+        assert named <= set(task_named(name).check_names), name
+
+
+@pytest.mark.processes
+def test_enter_opens_the_report_of_the_check_that_shows_why(saved, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)  # the check saves its scenario
+    with open_lab(saved(6, edit=KEEPS_ONE_SIBLING[1:])) as keys:
+        assert "Enter Run the check that shows why." in keys.press("enter " * 6)
+        report = keys.press("enter")
+    assert "kvlab check mydb-6" in report
+    assert "both values stay" in report
 
 
 def test_tour_waits_for_a_file_that_takes_all_for_dead_at_its_start(saved):

@@ -61,7 +61,7 @@ def test_each_new_key_runs_scenario_lines_and_esc_cancels_it(store, design):
     async def test(pilot, app):
         for begun in ("Kq", "G", "D", "P1", "C1"):
             await pilot.press(*begun)
-            assert "Esc" in view_in(app).prompt
+            assert view_in(app).prompt
             await pilot.press("escape")
             assert not view_in(app).prompt
         await pilot.press("K", "q", "colon", "slash", "f", "enter", "a", "space", "b", "enter")

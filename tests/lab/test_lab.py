@@ -600,11 +600,11 @@ def test_in_ascii_the_palette_is_ascii_too() -> None:
     async def search(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "5/5 up")
         await pilot.press("ctrl+p")
-        await until(pilot, app, lambda: "after (.)" in everything(app), "the palette")
+        await until(pilot, app, lambda: "add a server (a)" in everything(app), "the palette")
         assert everything(app).isascii()
         await pilot.press(*"kill")
         await until(pilot, app, lambda: "after (.)" not in everything(app), "what was searched for")
-        assert "kill (k)" in everything(app)
+        assert "kill a server (k)" in everything(app)
         assert everything(app).isascii()
 
     lab(search, size=(80, 24), theme=Theme(ascii=True))

@@ -6,8 +6,7 @@ import pytest
 
 from kvlab.errors import UserError
 from kvlab.lab.actions import find
-from kvlab.lab.node_picker import NumberPrompt, SidesPrompt
-from kvlab.lab.prompts import TextPrompt
+from kvlab.lab.prompts import NumberPrompt, SidesPrompt, TextPrompt
 from kvlab.lab.tabs.view_model import View
 from tests.lab.sample_events import births, death, view
 
@@ -72,8 +71,10 @@ def test_the_sides_say_what_enter_does_now() -> None:
         assert said in asked.prompt
 
 
-def test_a_text_can_be_corrected_and_shows_its_end() -> None:
-    assert answer(TextPrompt("key", "cart:42"), "a b backspace c enter") == "ac"
-    long = TextPrompt("key", "cart:42")
-    answer(long, "a " * 99 + "z")
-    assert long.prompt == f"key? …{'a' * 22}z_   (Enter, Esc: none)"
+def test_a_click_answers_with_a_server_or_moves_it():
+    assert NumberPrompt("kill", ["n1", "n10"]).click("n1") == "n1"
+    with pytest.raises(UserError, match="kill n2: that's not possible"):
+        NumberPrompt("kill", ["n1"]).click("n2")
+    sides = SidesPrompt(["n1", "n2", "n3"])
+    assert sides.click("n2") is None
+    assert answer(sides, "enter") == "n2 | n1 n3"

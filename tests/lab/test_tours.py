@@ -5,7 +5,6 @@ from random import Random
 import pytest
 
 from kvlab.facts.ring import last_moves
-from kvlab.lab.sample_writes import next_cart
 from kvlab.lab.tours.definitions import TOURS
 from kvlab.stages import STAGES
 from tests.lab.filming import drawn
@@ -92,7 +91,7 @@ def test_a_step_that_is_done_by_hand_counts():
         reader.enter()
         reader.enter()
         (kill,) = reader.tour.offer(reader.model).lines
-        for line in ("get cart:42", kill, "get cart:42", f"put cart:42 {next_cart([b'milk'])}"):
+        for line in ("get cart:42", kill, "get cart:42", "put cart:42 milk,bread"):
             reader.do(line)
         assert reader.tour.offer(reader.model).number == 5
 
@@ -141,15 +140,6 @@ def test_a_hint_that_got_too_old_is_made_again():
         assert "fresh cluster" in reader.enter().text
         reader.offers()
     assert missed(8, reader.said) == []
-
-
-@pytest.mark.parametrize(
-    ("values", "cart"),
-    [([], "milk"), ([b"milk,bread", b"milk,eggs"], "milk,bread,eggs,butter"), ([b"\xff"], "milk")],
-)
-def test_a_cart_grows(values, cart):
-    assert next_cart(values) == cart
-    assert next_cart([b"milk,bread,eggs,butter"]) == "milk"
 
 
 def test_a_server_that_crashed_without_a_command_is_noticed():

@@ -187,8 +187,8 @@ def test_neither_next_nor_a_step_by_hand_gets_past_a_stop(tmp_path):
 def test_a_step_that_your_own_read_has_changed_is_not_blamed_on_your_code():
     lines = ["next", "next", "get cart:42 as ben", "next", "next"]
     steps = toured(6, chapter(6).file("solution.py"), lines)
-    assert STOPS in steps[3].text
-    assert "kvlab check" not in steps[3].text
+    assert "Go back to the tour" in steps[3].text
+    assert not any("kvlab check" in step.text for step in steps)
     assert OVER in steps[-1].text
 
 

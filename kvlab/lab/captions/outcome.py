@@ -12,6 +12,7 @@ from kvlab.facts.quorum_overlap import group_of
 from kvlab.facts.server_phrases import names, them, they
 from kvlab.facts.stale_replicas import copies_of, kept_hints, replicas_of, values_on
 from kvlab.lab.captions import design_calls
+from kvlab.lab.captions.anomalies import wrong_answer
 from kvlab.lab.captions.own_code_errors import trouble_of
 from kvlab.lab.captions.raft import decided
 from kvlab.lab.captions.words import bracketed, client, contents, fitted, safe, thing, took, written
@@ -24,6 +25,8 @@ from kvlab.trace.operation import TracedOperation
 
 def outcome(model: Model, op: TracedOperation) -> str:
     """Describe an operation that has ended."""
+    if said := wrong_answer(model, op):
+        return said
     if stages.find(model.config.stage).calls:
         return design_calls.ended(model, op)
     if stages.find(model.config.stage).elections and not trouble_of(model, op):
@@ -234,18 +237,14 @@ class _Ended:
         return fitted(self._missed(gets) or slow or f"{gets} {self.in_time}.", f"{gets}.")
 
     def _missed(self, gets: str) -> str:
-        """Explain a read that didn't find the last acknowledged write, or what a server has."""
-        op, last = self.op, _last_write(self.model, self.op)
-        value = last.value if last is not None else None
-        nowhere = all(one.known and value not in one.values for one in self.copies)
-        if value is not None and value not in op.values and self.config.resolve != "union" and nowhere:
-            return f"{gets}. The write of {bracketed(value)} got an ok, but no server has it now."
+        """Explain a read that didn't find what a server has, although it has missed no acknowledged write."""
+        op = self.op
         if self.config.resolve != "siblings":
             return ""
         others = {name: values for name, values in self.stored.items() if not set(values) <= set(op.values)}
         if not others:
             return ""
-        values = next((found for found in others.values() if value in found), next(iter(others.values())))
+        values = next(iter(others.values()))
         holders = [name for name in others if others[name] == values]
         heard = self._read_from() if self.requests else {op.via}
         although = f"{gets}, although {they(holders, 'has', 'have')} {contents(values)}"
@@ -257,12 +256,3 @@ class _Ended:
         """Return the servers whose answers made the result. More may have come before the read ended."""
         found = [answer.node for answer in answers_to(self.op.via, self.requests, FINDS) if answer.in_time]
         return set(found[: self.needs]) if 0 < self.needs <= len(found) else self.heard
-
-
-def _last_write(model: Model, read: TracedOperation) -> TracedOperation | None:
-    """Return the key's last write, if it was acknowledged before this read began."""
-    writes = [op for op in model.operations.values() if op.key == read.key and op.kind in ("put", "delete")]
-    last = max((op for op in writes if op.outcome != "failed"), key=lambda op: op.started_ms, default=None)
-    if last is None or last.outcome != "ok" or end_of(last) > read.started_ms:
-        return None
-    return last

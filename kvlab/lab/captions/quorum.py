@@ -33,6 +33,12 @@ def counted(model: Model, op: TracedOperation) -> str:
     group, usual = group_of(model, op), outcome(model, op)
     if op.kind == "get" and op.error == "QuorumNotReached":
         return fitted(f"{usual} A read needs R = {group.needs} answers.", usual)
+    if op.anomaly is not None:
+        overlap = overlap_of(model, op.key)
+        has_no_overlap = overlap.read is not None and overlap.read.op is op and overlap.both == ()
+        return (
+            fitted(f"{usual.removesuffix('.')}: no replica is in both.", usual) if has_no_overlap else usual
+        )
     if op.outcome != "ok" or len(group.counted) < group.needs:  # or events were lost
         return usual
     return _read(model, group) if op.kind == "get" else _write(model, group)

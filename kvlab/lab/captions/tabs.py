@@ -9,6 +9,7 @@ from kvlab.copies import Key
 from kvlab.facts.operation_requests import decisive_request, end_of, requests_of, timed_out
 from kvlab.facts.quorum_counts import answers_needed
 from kvlab.facts.server_phrases import names
+from kvlab.lab.captions.anomalies import wrong_answer
 from kvlab.lab.captions.scene_caption import unanswered
 from kvlab.lab.captions.words import safe
 from kvlab.lab.drawing.format_values import printable, short_ms
@@ -42,7 +43,8 @@ def result(model: Model, op: TracedOperation, now_ms: float) -> str:
         )
     found = " and ".join(printable(value, 20) for value in op.values) or "no such key"
     read = f": {found}" if op.kind == "get" else ""
-    return ". ".join([f"ok{read}, {short_ms(op.took_ms)}", *(_waited(model, op) if known else ())])
+    heard = wrong_answer(model, op).removesuffix(".") or f"ok{read}, {short_ms(op.took_ms)}"
+    return ". ".join([heard, *(_waited(model, op) if known else ())])
 
 
 def _waited(model: Model, op: TracedOperation) -> list[str]:

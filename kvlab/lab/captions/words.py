@@ -53,7 +53,12 @@ def thing(key: Key) -> str:
 
 
 def client(op: TracedOperation) -> str:
-    return printable(op.client.capitalize().encode(), 12) if op.client else "Ann"
+    return named(op.client)
+
+
+def named(name: str) -> str:
+    """Return the name after `as`, as a sentence has it."""
+    return printable(name.capitalize().encode(), 12) if name else "Ann"
 
 
 def took(ms: float) -> str:

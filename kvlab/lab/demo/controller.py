@@ -59,6 +59,7 @@ class Talk:
         self._before: OpId | None = None  # the last request before it
         self._hurried = asyncio.Event()  # you pressed `next` early, so skip the pauses
         self._checkpoint: Checkpoint | None = None  # how the last step left the cluster
+        self._own_line = 0  # the last one before you went on with the script
 
     def _new_driver(self) -> WorldDriver[Any]:
         driver = self.make_driver(self.scripts[self.presenter.step.script])
@@ -71,12 +72,13 @@ class Talk:
         self.runner.past_refusal = "press End first"
         self._quit = controls.handlers["quit"]
         controls.keys = list(actions.in_demo())
-        controls.compose = compose
+        controls.compose, controls.wants_panels = compose, lambda: False
         controls.view_filters.append(self._narrated)
         controls.handlers |= {
             "next": self._next,
             "back": lambda: self._go_to(self.presenter.on_screen - 1),
             "jump": lambda step: self._go_on(again=self.presenter.go_to(int(step) - 1, self._changes())),
+            "end": lambda: controls.pause_time(False),  # here, space is for the next step
             "retry": self._retry,
             "skip": self._skip,
             "slow_motion": lambda: self._set_rate(max(RATE_MIN, self.runner.player.rate / 2)),
@@ -161,8 +163,11 @@ class Talk:
             self.controls.act("restart")
 
     def _skip(self) -> None:
-        self.presenter.skip()
-        self._go_on(again=False)
+        if self.presenter.phase == "failed":
+            self.presenter.skip()
+            self._go_on(again=False)
+        else:
+            self.controls.act("customer")
 
     def _ask_to_end(self) -> None:
         """Ask first. One `q` too many must not end a lecture."""
@@ -179,6 +184,8 @@ class Talk:
     def _go_on(self, *, again: bool) -> None:
         """Run the lines that are due now that the presenter has moved, on a new cluster if it needs one."""
         self.controls.pause_time(False)  # or a simulated cluster would stop
+        self.controls.customers.reset()
+        self._own_line = self.runner.own_line
         if again and self._task is not None:
             self._task.cancel()  # at once, or a line that ends right now would count as one of the new steps
         self._task = self.controls.begin(self._begin_again(self._task) if again else self._present())
@@ -196,7 +203,12 @@ class Talk:
             step = replace(step, voting=False)
         if step.voting and self.presenter.target is None and self._checkpoint is not None:
             step = replace(step, voting=not (past or self._checkpoint.asked_to_see()))
-        return replace(view, narration=replace(step, past=past, before=None if past else self._before))
+        if self.controls.dialog is not None and self.controls.dialog.name == "jump":
+            step = replace(step, titles=tuple(one.title for one in self.presenter.steps))
+        has_left = self.runner.own_line > self._own_line or self.controls.customers.are_chosen
+        has_left |= self._checkpoint is not None and self._checkpoint.others_have_written()
+        step = replace(step, past=past, before=None if past else self._before, has_left=has_left)
+        return replace(view, narration=replace(step, voting=step.voting and not view.customers.are_chosen))
 
 
 def narration_of(presenter: Presenter) -> Narration:

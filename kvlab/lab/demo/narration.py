@@ -5,6 +5,7 @@ from __future__ import annotations
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import CUT, fit, shortened, wrapped
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, BAR, GOOD, TEXT, Theme
+from kvlab.lab.picture.shapes import Box
 from kvlab.lab.tabs.view_model import Narration
 
 TEXT_ROWS = (5, 7)
@@ -45,8 +46,11 @@ def _paragraphs(step: Narration) -> list[tuple[str, str]]:
     return paragraphs
 
 
-def status(canvas: Canvas, y: int, step: Narration, notice: str, keys: str | None = None) -> None:
-    """Draw a row: the number of the step, a notice if there is one, and these keys or the next one."""
+def status(canvas: Canvas, y: int, step: Narration, notice: str, keys: str | None = None) -> Box:
+    """Draw a row: the number of the step, a notice if there is one, and these keys or the next one.
+
+    Return the room of the notice.
+    """
     canvas.fill(y)
     x = canvas.put(1, y, f" {step.place} of {step.of} ", BACKGROUND, ACCENT, bold=True) + 1
     if keys is None:
@@ -54,7 +58,20 @@ def status(canvas: Canvas, y: int, step: Narration, notice: str, keys: str | Non
     if keys in notice:  # it needs their room
         keys = ""
     canvas.put(canvas.width - len(keys) - 1, y, keys, ACCENT, bold=True)
-    canvas.put(x, y, fit(notice or step.again, canvas.width - x - len(keys) - 3, CUT), ACCENT)
+    room = Box(x, y, canvas.width - x - len(keys) - 3, 1)
+    canvas.put(x, y, fit(notice or step.again, room.width, CUT), ACCENT)
+    return room
+
+
+def list_of_steps(canvas: Canvas, step: Narration) -> None:
+    """Draw each step's number and title, in as many columns as they need."""
+    columns = -(-len(step.titles) // canvas.height)
+    width = canvas.width // columns
+    for at, title in enumerate(step.titles):
+        x, y, click = at // canvas.height * width, at % canvas.height, f"jump {at + 1}"
+        is_open = at + 1 == step.place
+        x = canvas.put(x, y, f"{'▶' if is_open else ' '}{at + 1:>2} ", ACCENT, bold=True, click=click)
+        canvas.put(x, y, fit(title, width - 5), TEXT, bold=is_open, click=click)
 
 
 def _next_key(step: Narration, theme: Theme) -> str:
@@ -67,4 +84,6 @@ def _next_key(step: Narration, theme: Theme) -> str:
     if step.why_not_next:
         return step.why_not_next
     key = "right arrow" if theme.ascii else "→"
-    return f"{key}: {'see' if step.question and not step.answer else 'next'}"
+    if step.question and not step.answer:
+        return f"{key}: see"
+    return f"{key}: {'script' if step.has_left else 'next'}"

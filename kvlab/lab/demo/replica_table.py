@@ -19,11 +19,14 @@ from kvlab.lab.tabs.event_rows import title
 from kvlab.lab.tabs.servers_panels import network
 from kvlab.lab.tabs.styled_lines import STATES, marks, value_color
 from kvlab.lab.tabs.view_model import ShownOperation, View
+from kvlab.monitor.sentences import mark_of
 from kvlab.script.load_generator import KEY
 from kvlab.trace.cluster_state import TracedNode
 
 ROWS = 11
 """Rows that the board needs to show everything."""
+GAP = 3
+"""Columns between two siblings in large letters."""
 
 
 class ServerColumn(NamedTuple):
@@ -118,10 +121,13 @@ def _values(server: Server, view: View | Scene) -> ServerColumn:
 def _large(texts: tuple[str, ...], width: int, height: int, theme: Theme) -> list[str]:
     """Return the texts in the largest letters that fit: in one line, or below each other, or as they are."""
     if not theme.ascii:
-        for split in ((" ".join(texts),), texts):
-            drawn = [large_font.large_value(line, width) for line in split]
-            if all(drawn) and sum(map(len, drawn)) <= height:
-                return [row for rows in drawn for row in rows]
+        side_by_side = [large_font.large_value(text, (width + GAP) // len(texts) - GAP) for text in texts]
+        if all(side_by_side) and height >= large_font.ROWS:
+            between = "│".center(GAP)
+            return [between.join(parts) for parts in zip(*side_by_side, strict=True)]
+        stacked = [large_font.large_value(text, width) for text in texts]
+        if all(stacked) and sum(map(len, stacked)) <= height:
+            return [row for rows in stacked for row in rows]
     return shortened([row for text in texts for row in wrapped(text, width)], height, width)
 
 
@@ -157,6 +163,7 @@ def _request(canvas: Canvas, op: ShownOperation) -> None:
     ended = f", {took}" if op.outcome else ""
     y = canvas.write(x, 0, wrapped(f"{title(op)} via {op.via}{ended}", width - x), TEXT, bold=True)
     why = op.text or op.error if op.outcome not in ("", "ok") else ""
+    why = why if op.anomaly is None else mark_of(op.anomaly)
     sentence = why if drawn else f"{text}: {why}" if why else text
     lines = shortened(wrapped(sentence, width - x), height - y, width - x)
     canvas.write(x, y, lines, color)
@@ -167,5 +174,6 @@ def outcome(op: ShownOperation) -> tuple[str, str]:
     if op.outcome != "ok":
         return op.outcome or "waiting", BAD if op.outcome else ACCENT
     if op.kind == "get":
-        return " ".join(printable(value, 20) for value in op.values) or "nothing", GOOD
+        found = " ".join(printable(value, 20) for value in op.values) or "nothing"
+        return found, GOOD if op.anomaly is None else BAD
     return f"{printable(op.value, 20)}: ok" if op.value is not None else "ok", GOOD

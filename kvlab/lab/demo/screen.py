@@ -2,16 +2,20 @@
 
 from __future__ import annotations
 
+from msgspec.structs import replace
+
 from kvlab.lab import diagrams
 from kvlab.lab.demo import replica_table
-from kvlab.lab.demo.narration import TEXT_ROWS, narration, rows_of, status
+from kvlab.lab.demo.narration import TEXT_ROWS, list_of_steps, narration, rows_of, status
 from kvlab.lab.demo.voting_view import draw_vote
 from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.canvas import Canvas, Size
-from kvlab.lab.drawing.theme import Theme
+from kvlab.lab.drawing.theme import ACCENT, Theme
 from kvlab.lab.picture.scene import Scene
+from kvlab.lab.picture.shapes import write
 from kvlab.lab.screen import compose as lab_screen
 from kvlab.lab.screen.caption import click_hint
+from kvlab.lab.screen.tally_row import tally_line
 from kvlab.lab.tabs.view_model import Narration, View
 
 PICTURE_ROWS = 16
@@ -35,8 +39,12 @@ def _with_step(canvas: Canvas, view: View, scene: Scene | None) -> None:
         lab_screen.with_caption(canvas, view, scene)
         return
     rows = canvas.height - 1
-    notice = view.prompt or click_hint(view.pointed) or view.notice
-    status(canvas, rows, step, notice or _said(view, step, canvas.width), _keys(view))
+    _last_row(canvas, rows, view, step)
+    if step.has_left and step.failed is None:
+        step = _off_the_script(view, step)
+    if step.titles:
+        list_of_steps(canvas.part(0, 0, height=rows), step)
+        return
     text = _text_rows(step, canvas.width, rows)
     narration(canvas.part(0, 0, height=text), step)
     below = canvas.part(0, text, height=rows - text)
@@ -52,6 +60,25 @@ def _with_step(canvas: Canvas, view: View, scene: Scene | None) -> None:
         diagrams.draw(below.part(0, 0, height=below.height - values), scene, view.pointed, large=True)
         if values:  # of the film, or they would give its end away
             replica_table.values(below.part(0, below.height - values), scene)
+
+
+def _off_the_script(view: View, step: Narration) -> Narration:
+    """Let the lab speak. Only a question that the class hasn't seen answered stays."""
+    is_open = bool(step.question) and not step.answer and not step.busy
+    below = view.notice or view.caption.advice or (step.question if is_open else "")
+    return replace(step, texts=(view.caption.sentence,), question=below, answer="")
+
+
+def _last_row(canvas: Canvas, y: int, view: View, step: Narration) -> None:
+    if view.asks_for_text:
+        canvas.put(1, y, view.prompt, ACCENT)
+        return
+    notice = view.prompt or click_hint(view.pointed)
+    if not step.has_left:
+        notice = notice or view.notice or _said(view, step, canvas.width)
+    room = status(canvas, y, step, notice, _keys(view))
+    if view.tally is not None and not (notice or step.again or step.voting):
+        write(canvas.part(room.x, y, room.width), 0, 0, tally_line(view, room.width))
 
 
 def _text_rows(step: Narration, width: int, rows: int) -> int:

@@ -54,6 +54,11 @@ class DemoStep(msgspec.Struct, frozen=True):
     script: int = 0  # which script of the talk it's from
 
     @property
+    def title(self) -> str:
+        """Its first words, which give no answer away."""
+        return next(iter(self.texts), self.question)
+
+    @property
     def key(self) -> Key | None:
         """The first key that its lines write, read or check."""
         keys = (_key_of(line) for group in self.groups for line in group)

@@ -9,11 +9,13 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
+from kvlab.copies import Key
 from kvlab.facts.quorum_overlap import quorums_of
 from kvlab.facts.stale_replicas import known_keys, values_on
 from kvlab.lab.drawing.format_values import printable
 from kvlab.lab.drivers.base import WorldDriver
 from kvlab.lab.drivers.event_log import Timeline
+from kvlab.script.client import Client, SeenValues
 from kvlab.script.load_generator import KEY
 from kvlab.trace.cluster_state import Model
 from kvlab.trace.events import AnyEvent, NodeDied, OpStarted, ScriptLine, Shown
@@ -28,10 +30,18 @@ class Checkpoint(NamedTuple):
     log: Timeline
     place: int
     at_ms: float
+    client: Client
+    seen: dict[tuple[str, Key], SeenValues]
+    writes_of_others: int
 
     @classmethod
     def now(cls, driver: WorldDriver[Any]) -> Checkpoint:
-        return cls(driver.timeline, driver.timeline.end, driver.world.at_ms())
+        log, client = driver.timeline, driver.client
+        return cls(log, log.end, driver.world.at_ms(), client, dict(client.seen), _writes_of_others(client))
+
+    def others_have_written(self) -> bool:
+        """Return whether a Redis client has written since."""
+        return _writes_of_others(self.client) > self.writes_of_others
 
     def asked_to_see(self) -> bool:
         """Return whether you have made a request since, or chosen a picture. A load doesn't count."""
@@ -58,8 +68,18 @@ class Checkpoint(NamedTuple):
             return []
         before, now = (_state(self.log.model_at(place)) for place in (first - 1, self.log.end))
         names = [name for name in now | before if now.get(name) != before.get(name)]
+        if not names and _values(self.client.seen) != _values(self.seen):  # a next write would replace more
+            names = ["What Ann or Ben has seen"]
         more = len(names) - NAMES_MAX
         return [*names[:NAMES_MAX], f"{more} more"] if more > 0 else names
+
+
+def _writes_of_others(client: Client) -> int:
+    return (+client.writes_of_others).total()
+
+
+def _values(seen: dict[tuple[str, Key], SeenValues]) -> dict[tuple[str, Key], tuple[bytes, ...]]:
+    return {reader: one.values for reader, one in seen.items() if one.values}
 
 
 def _state(model: Model) -> dict[str, object]:

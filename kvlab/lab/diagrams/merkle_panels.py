@@ -10,8 +10,8 @@ from kvlab.facts.merkle_exchange import DEPTH, FANOUT, Bucket, Level, TreeCompar
 from kvlab.lab.diagrams.merkle_rows import bracket, placed
 from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.format_values import amount, printable
-from kvlab.lab.drawing.spans import Line, Span, length
-from kvlab.lab.drawing.theme import ACCENT, BAD, DIM, GOOD, TEXT, node_color
+from kvlab.lab.drawing.spans import Line, Span, length, server_span
+from kvlab.lab.drawing.theme import ACCENT, BAD, DIM, GOOD, TEXT
 from kvlab.trace.events import HASH_SHOWN
 
 TREE_COLUMNS_MAX = 52
@@ -46,7 +46,7 @@ def two_trees(comparison: TreeComparison | None, width: int, level_rows: int, *,
         text = digits or "?" * HASH_SHOWN
         owner = Span("a replica", TEXT)
         if comparison is not None:
-            owner = Span(comparison.nodes[side], node_color(comparison.nodes[side]), bold=True)
+            owner = server_span(comparison.nodes[side])
         trees.append(whole_tree(owner, Span(text, color, bold=True), half, level_rows, large=large))
     lines = [*_side_by_side(2 * half, *trees), [Span(_verdict(top, 2 * half), color, bold=True)]]
     return [[Span(" " * (width // 2 - half)), *line] for line in lines]

@@ -15,8 +15,8 @@ from typing import NamedTuple, TypeAlias
 
 from kvlab.facts.merkle_exchange import FANOUT, Bucket, Level
 from kvlab.lab.drawing.format_values import amount
-from kvlab.lab.drawing.spans import Line, Span, length
-from kvlab.lab.drawing.theme import BACKGROUND, BAD, DIM, GOOD, TEXT, node_color
+from kvlab.lab.drawing.spans import Line, Span, length, server_span
+from kvlab.lab.drawing.theme import BACKGROUND, BAD, DIM, GOOD, TEXT
 from kvlab.lab.picture.shapes import first_that_fits
 from kvlab.messages import NodeId
 from kvlab.trace.events import HASH_SHOWN
@@ -81,7 +81,7 @@ def top_rows(grid: Grid, nodes: tuple[NodeId, NodeId], top: Bucket, *, stacked: 
     title = grid.left, Span("top hash", TEXT, bold=True)
     verdict = Span("  ✗ differed", BAD, bold=True) if top.differs else Span("  ✓ were equal", GOOD, bold=True)
     first, second = (
-        [(0, Span(f"{node:>3} ", node_color(node), bold=True)), (0, _hash(top, side, HASH_SHOWN))]
+        [(0, server_span(node, f"{node:>3} ")), (0, _hash(top, side, HASH_SHOWN))]
         for side, node in enumerate(nodes)
     )
     if not stacked:
@@ -150,7 +150,7 @@ def branches(grid: Grid, stem: int | None, sent: int = FANOUT, color: str = BAD)
 
 
 def _hashes(grid: Grid, level: Level, side: int, node: NodeId, words: Iterable[str]) -> Line:
-    name = grid.start(0) - len(node) - 1, Span(node, node_color(node), bold=True)
+    name = grid.start(0) - len(node) - 1, server_span(node)
     count = grid.left, Span(first_that_fits(grid.margin - len(node) - 2, *words), TEXT)
     row = (
         (grid.start(place), _hash(bucket, side, grid.digits)) for place, bucket in enumerate(level.buckets)

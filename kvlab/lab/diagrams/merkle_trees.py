@@ -14,8 +14,8 @@ from kvlab.lab.diagrams import merkle_panels as panels
 from kvlab.lab.diagrams.merkle_rows import Detail, Grid, level_rows, top_rows
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import amount
-from kvlab.lab.drawing.spans import Line, Span, length
-from kvlab.lab.drawing.theme import BAD, GOOD, TEXT, node_color
+from kvlab.lab.drawing.spans import Line, Span, length, server_span
+from kvlab.lab.drawing.theme import BAD, GOOD, TEXT
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import write
 
@@ -45,7 +45,7 @@ def draw(canvas: Canvas, scene: Scene) -> None:
 
 def heading(comparison: TreeComparison, width: int) -> Line:
     """Say whose trees these are, and which keys they have."""
-    first, second = (Span(node, node_color(node), bold=True) for node in comparison.nodes)
+    first, second = (server_span(node) for node in comparison.nodes)
     pair = [first, Span(" and ", TEXT), second]
     keys = "" if comparison.covered is None else f" of {amount(comparison.covered, 'key')}"
     stored = f", those on {' '.join(comparison.replicas)}" if comparison.replicas else ""

@@ -16,6 +16,7 @@ from kvlab.lab.diagrams.quorum_marks import Side
 from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import fit, printable
+from kvlab.lab.drawing.server_clicks import click_on
 from kvlab.lab.drawing.spans import Line, Span
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, TEXT, node_color
 from kvlab.lab.picture import clients
@@ -99,13 +100,14 @@ def _table(canvas: Canvas, box: Box, scene: Scene, overlap: Overlap, heights: He
             write(canvas, left, y, line)
     for place, server in enumerate(servers):
         column = Box(left + labels + place * width, box.y, width, box.height)
-        _frame(canvas, column, server, in_both=server.name in (overlap.both or ()))
+        click = click_on(server.name, server.state)
+        _frame(canvas, column, server, click, in_both=server.name in (overlap.both or ()))
         stored = Box(column.x + 1, box.y + 1, width - 2, heights.note - 1)
-        center_lines(canvas, stored, ((0, line) for line in _stored(server, stored)))
-        center(canvas, column, box.y + heights.note, _note(scene, server, width - 2))
+        center_lines(canvas, stored, ((0, line) for line in _stored(server, stored)), click)
+        center(canvas, column, box.y + heights.note, _note(scene, server, width - 2), click)
         for row in (written, read):
             for y, line in enumerate(_cell(row, server.name, width - 2), start=row.y):
-                center(canvas, column, y, line)
+                center(canvas, column, y, line, click)
 
 
 def _number(server: Server) -> int:
@@ -122,9 +124,15 @@ def _label(row: Row, width: int) -> Iterator[Line]:
     yield clients.result(row.group.op, width)
 
 
-def _frame(canvas: Canvas, box: Box, server: Server, *, in_both: bool) -> None:
-    frame(canvas, box, ACCENT if in_both else DIM, HEAVY if in_both else ROUND)
-    center(canvas, box, box.y, [Span(f" {server.name} ", node_color(server.name, server.state), bold=True)])
+def _frame(canvas: Canvas, box: Box, server: Server, click: str, *, in_both: bool) -> None:
+    frame(canvas, box, ACCENT if in_both else DIM, HEAVY if in_both else ROUND, click)
+    center(
+        canvas,
+        box,
+        box.y,
+        [Span(f" {server.name} ", node_color(server.name, server.state), bold=True)],
+        click,
+    )
     if in_both:
         both = first_that_fits(box.width - 2, " in both ", "both")
         center(canvas, box, box.below - 1, [Span(both, BACKGROUND, ACCENT, True)])

@@ -15,7 +15,7 @@ from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import counted, printable
 from kvlab.lab.drawing.spans import Span
 from kvlab.lab.drawing.theme import ACCENT, TEXT, node_color
-from kvlab.lab.picture.ring_circle import WHOLE, Circle
+from kvlab.lab.picture.ring_circle import WHOLE, Circle, has_too_many_arcs
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import Box, Labels, write
 from kvlab.messages import RingSpec
@@ -89,9 +89,9 @@ def _shares(canvas: Canvas, around: Box, scene: Scene) -> None:
     labels = _band(canvas, ring, scene, spec, WHOLE)
     _tokens(labels, ring, scene, _named(spec, []), [])
     per = "per server" if all(member.weight == 1 for member in spec.members) else "per weight"
-    ring_marks.middle(
-        labels, ring, [[Span(counted(spec.vnodes, "token"), TEXT, bold=True)], [Span(per, TEXT)]]
-    )
+    lines = [[Span(counted(spec.vnodes, "token"), TEXT, bold=True)], [Span(per, TEXT)]]
+    lines += [[Span("too many to draw")]] if has_too_many_arcs(spec) else []
+    ring_marks.middle(labels, ring, lines)
 
 
 def _before_a_change(canvas: Canvas, around: Box, scene: Scene) -> None:

@@ -9,7 +9,7 @@ from typing import TypeAlias
 
 from kvlab.facts.ring import Arc
 from kvlab.lab.drawing.canvas import Canvas
-from kvlab.lab.drawing.spans import Line, Span, length
+from kvlab.lab.drawing.spans import Line, Span, length, server_span
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, TEXT, faded, node_color
 from kvlab.lab.picture import ring_circle
 from kvlab.lab.picture.ring_circle import Circle, Ring
@@ -50,7 +50,8 @@ def token_spans(node: NodeId, *, dead: bool, chosen: bool, zone: str) -> tuple[S
     """Return a token's mark and its label."""
     name, color = (f"{node}✗", BAD) if dead else (node, node_color(node))
     text = f" {name} {zone} " if zone else f" {name} "
-    label = Span(text, BACKGROUND, color, bold=True) if chosen else Span(text, color, bold=True)
+    label = server_span(node, text, color)
+    label = label._replace(fg=BACKGROUND, bg=color) if chosen else label
     return Span(TOKEN, TEXT, faded(color), bold=True), label
 
 

@@ -12,7 +12,7 @@ from kvlab.lab.diagrams.ring_walk import Walking
 from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import counted, fit, printable, wrapped
-from kvlab.lab.drawing.spans import Line, Span, length
+from kvlab.lab.drawing.spans import Line, Span, length, server_span
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, GOOD, TEXT, node_color
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import Box, first_that_fits, in_a_row, write
@@ -72,19 +72,19 @@ def of_walk(scene: Scene, walk: Walking, width: int) -> Iterator[Block]:
     yield Block([_step(1, Span("Hash ", TEXT), Span(key, ACCENT, bold=True), Span(scale, TEXT))])
     yield _large([Span(f"{walk.way.start:.3f}", ACCENT, bold=True)], width, rank=3)
     place, node = token_before(scene.ring, walk.key)
-    after = [Span("    That's after ", TEXT), server_name(node), Span(f"'s {place:.3f}.", TEXT)]
+    after = [Span("    That's after ", TEXT), server_span(node), Span(f"'s {place:.3f}.", TEXT)]
     if length(after) <= width:
         yield Block([after, *_wrap(place, walk.way.start, width)], rank=4, hidden=not walk.landed)
     yield GAP
     clockwise = first_that_fits(width - 4, "Go clockwise to the next token", "Go to the next token")
     yield Block([_step(2, Span(clockwise, TEXT))], hidden=not walk.landed)
-    token = [Span("    It's ", TEXT), server_name(stop.node), Span(f"'s, at {stop.place:.3f}.", TEXT)]
+    token = [Span("    It's ", TEXT), server_span(stop.node), Span(f"'s, at {stop.place:.3f}.", TEXT)]
     yield Block([*_wrap(walk.way.start, stop.place, width), token], hidden=waits)
     yield GAP
     yield Block([_step(3, Span("So the key belongs to", TEXT))], hidden=waits)
-    yield _large([server_name(stop.node)], width, rank=1)._replace(hidden=waits)
+    yield _large([server_span(stop.node)], width, rank=1)._replace(hidden=waits)
     has = what_it_has(scene, stop.node, width - 12)
-    yield Block([[Span("    "), server_name(stop.node), Span(" ", TEXT), *has]], hidden=waits)
+    yield Block([[Span("    "), server_span(stop.node), Span(" ", TEXT), *has]], hidden=waits)
 
 
 def _wrap(start: float, end: float, width: int) -> list[Line]:
@@ -116,14 +116,14 @@ def _to_replicas(scene: Scene, walk: Walking, key: str, width: int) -> Iterator[
         said = f"It skips {counted(skipped, 'token')}."
         yield Block([[Span(said, TEXT)]], hidden=walk.reached != walk.stops)
     yield GAP
-    names = [span for stop in walk.stops if stop.copy for span in (Span(" "), server_name(stop.node))][1:]
+    names = [span for stop in walk.stops if stop.copy for span in (Span(" "), server_span(stop.node))][1:]
     yield _large(names, width, rank=3, indent=0)._replace(small=(), hidden=walk.reached != walk.stops)
 
 
 def _stop(scene: Scene, walk: Walking, stop: Stop, width: int, *, zoned: bool) -> Line:
     """Say what happens at one token."""
     where = f" in {stop.zone}" if zoned else ""
-    line = [Span("● ", TEXT), server_name(stop.node), Span(f"{where}: ", TEXT)]
+    line = [Span("● ", TEXT), server_span(stop.node), Span(f"{where}: ", TEXT)]
     room = width - length(line)
     if stop.copy:
         copy = Span(f"✓ copy {stop.copy} ", GOOD, bold=True)
@@ -170,9 +170,9 @@ def of_moves(scene: Scene, moves: Moves, width: int) -> Iterator[Block]:
     lines: list[Line] = [
         [
             Span(f"◆ {name:<{widest}}  ", ACCENT),
-            server_name(move.source),
+            server_span(move.source),
             Span(" → ", TEXT),
-            server_name(move.to),
+            server_span(move.to),
         ]
         for name, move in zip(names, listed, strict=True)
     ]
@@ -210,7 +210,7 @@ def of_shares(scene: Scene, width: int) -> Iterator[Block]:
     heads = [_head(spec, column - 1, equal=equal) for spec in specs]
     yield Block([[Span(" " * NAME_COLUMNS), *(Span(head.ljust(column), TEXT, bold=True) for head in heads)]])
     for member in ring.members:
-        line = [server_name(member.node), Span(" " * (NAME_COLUMNS - len(member.node)))]
+        line = [server_span(member.node), Span(" " * (NAME_COLUMNS - len(member.node)))]
         for spec in specs:
             line += share_bar(member.node, shares_of(spec)[member.node], largest, column)
         thicker = [span if span.text.startswith(BARS) else Span(" " * len(span.text)) for span in line]
@@ -233,10 +233,6 @@ def share_bar(node: NodeId, share: float, largest: float, width: int) -> list[Sp
 # -- text ----------------------------------------------------------------------------------------
 
 
-def server_name(node: NodeId) -> Span:
-    return Span(node, node_color(node), bold=True)
-
-
 def text_lines(text: str, width: int, color: str) -> list[Line]:
     return [[Span(fit(line, width), color)] for line in wrapped(text, width)]
 
@@ -248,7 +244,10 @@ def _large(line: Line, width: int, *, rank: int, indent: int = 4) -> Block:
     if not all(drawn) or sum(len(rows[0]) for rows in drawn) > width - indent:
         return Block(small)
     rows = [
-        [Span(" " * indent), *(Span(rows[y], span.fg) for rows, span in zip(drawn, line, strict=True))]
+        [
+            Span(" " * indent),
+            *(Span(rows[y], span.fg, offer=span.offer) for rows, span in zip(drawn, line, strict=True)),
+        ]
         for y in range(large_font.ROWS)
     ]
     return Block(rows, small, rank, large=True)

@@ -23,8 +23,8 @@ from kvlab.lab.diagrams.fault_summary import faulty_cables
 from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import printable
-from kvlab.lab.drawing.spans import Line, Span, length
-from kvlab.lab.drawing.theme import BACKGROUND, BAD, DIM, GOOD, TEXT, node_color
+from kvlab.lab.drawing.spans import Line, Span, length, server_span
+from kvlab.lab.drawing.theme import BACKGROUND, BAD, DIM, GOOD, TEXT
 from kvlab.lab.picture import clients, vector_clocks
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import PHONE, Box, center, center_lines, first_that_fits, items_of, tint
@@ -108,7 +108,8 @@ def _counts(versions: Sequence[Clocked], stay: Sequence[Clocked], actor: Actor, 
         color = GOOD if version in stay and leads(version, actor, versions) else TEXT
         cells.append(_large(count_text(version, actor), width, color))
     signs = [_large(sign(a, b, actor), SIGN_COLUMNS, TEXT) for a, b in pairwise(versions)]
-    name = _large(node_of(actor), NAME_COLUMNS, node_color(node_of(actor)))
+    server = server_span(node_of(actor))
+    name = [server._replace(text=row, bold=False) for row in large_font.large(server.text, NAME_COLUMNS)]
     return list(_rows(name, cells, signs, width)) if name and all(cells) else []
 
 

@@ -36,8 +36,8 @@ class Timeline:
         self._events: list[AnyEvent] = []
         self._steps: list[int] = []
         self._times: list[float] = []  # the latest so far. Real nodes report some events late
-        self._newest = Model(config)
-        self._copies = [self._newest.copy()]  # the model before each chunk. Don't change them
+        self.newest = Model(config)  # at the end of the log
+        self._copies = [self.newest.copy()]  # the model before each chunk. Don't change them
         self._back: Model | None = None  # the model at the cursor, while it is paused
         self._at = 0
 
@@ -49,14 +49,14 @@ class Timeline:
     def append(self, event: AnyEvent, step: int = 0) -> None:
         """Add an event. `step` is the simulator's count of moves, which never goes down."""
         if self._events and len(self._events) % CHUNK == 0:
-            self._copies.append(self._newest.copy())
+            self._copies.append(self.newest.copy())
             if len(self._events) > self.limit:
                 del self._events[:CHUNK], self._steps[:CHUNK], self._times[:CHUNK], self._copies[0]
                 self.first += CHUNK
         self._events.append(event)
         self._steps.append(step)
-        self._newest.apply(event)
-        self._times.append(self._newest.at_ms)
+        self.newest.apply(event)
+        self._times.append(self.newest.at_ms)
 
     # -- the cursor ------------------------------------------------------------------------------
 
@@ -68,12 +68,12 @@ class Timeline:
     @property
     def end_ms(self) -> float:
         """The time of the latest event."""
-        return self._newest.at_ms
+        return self.newest.at_ms
 
     @property
     def model(self) -> Model:
         """The cluster at the cursor."""
-        return self._newest if self._back is None else self._back
+        return self.newest if self._back is None else self._back
 
     @property
     def at(self) -> int:
@@ -87,7 +87,7 @@ class Timeline:
     def pause(self) -> None:
         """Stay here."""
         if self._back is None:
-            self._back, self._at = self._newest.copy(), self.end
+            self._back, self._at = self.newest.copy(), self.end
 
     def follow(self) -> None:
         """Go to the end, and move on with every new event."""

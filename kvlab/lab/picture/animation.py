@@ -6,12 +6,14 @@ remembers what a picture needs and a Model forgets: the last messages, and what 
 
 from __future__ import annotations
 
+from copy import copy
 from itertools import islice
 from typing import NamedTuple
 
 from kvlab import stages
 from kvlab.copies import Key
 from kvlab.lab.defaults import DEFAULT_KEY
+from kvlab.lab.drivers.customers import ANN
 from kvlab.lab.drivers.event_log import Timeline
 from kvlab.lab.picture.gift_card import GiftCard
 from kvlab.lab.picture.gossip_episode import BEGINNINGS
@@ -23,8 +25,6 @@ from kvlab.trace import events as e
 from kvlab.trace.cluster_state import ITEMS_MAX, Model, TracedNode
 from kvlab.trace.operation import TracedOperation
 
-ANN = "Ann"
-"""The client of each operation that names none."""
 SORT_S = 0.1
 """Events of real processes come a little out of order. They wait this long for earlier ones."""
 BEHIND_S_MAX = 15.0
@@ -100,6 +100,7 @@ class Film:
         self._held: list[tuple[float, e.AnyEvent]] = []
         self._rushed = False  # the model has jumped since the last frame
         self._shown_s = 0.0  # when the model last moved on
+        self._makes_way = True
         self._faulty = False  # something was cut or killed
 
     @classmethod
@@ -116,6 +117,15 @@ class Film:
         if film.news is not None and not isinstance(film.news, Flight):
             film._result_s -= (film.model.at_ms - film.news.at_ms) / 1000  # it may be long ago
         return film
+
+    def about(self, subject: e.Subject) -> Film:
+        """Return this frame with another picture, only to look at. It makes way for no operation."""
+        frame = copy(self)
+        frame._makes_way = False
+        if subject != self.model.shown.what:
+            frame.model = copy(self.model)
+            frame.model.shown = e.Shown(0.0, NodeId(""), subject)
+        return frame
 
     @property
     def scripted(self) -> bool:
@@ -153,7 +163,7 @@ class Film:
     def shown(self) -> e.Shown:
         """What the picture is about. Gossip and the trees make way for an operation."""
         shown = self.model.shown
-        makes_way = shown.what in ("gossip", "trees") and self._operates
+        makes_way = self._makes_way and shown.what in ("gossip", "trees") and self._operates
         return e.Shown(shown.at_ms, shown.node, "servers") if makes_way else shown
 
     @property
@@ -366,8 +376,9 @@ class Film:
         self.flights = [*self.flights[1 - FLIGHTS_MAX :], flight]
 
     def _tells_a_loss(self) -> bool:
-        """Return whether the news is a lost write. The repair that follows mustn't push it aside."""
-        return isinstance(self.news, e.Overwritten)
+        """Return whether the news is a lost or missed write. A repair mustn't push it aside."""
+        is_missed = isinstance(self.news, e.OpEnded) and self.op is not None and self.op.anomaly is not None
+        return is_missed or isinstance(self.news, e.Overwritten)
 
     def _is_news_of_a_design(self, event: e.Shown | e.Placed | e.Updated | e.Believed) -> bool:
         subject = self.model.shown.what

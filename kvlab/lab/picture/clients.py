@@ -6,10 +6,13 @@ from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import fit, printable
 from kvlab.lab.drawing.spans import Line, Span, length
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, FAINT, GOOD, TEXT
+from kvlab.lab.drivers.customers import ANN, BEN
 from kvlab.lab.picture.layout import Layout
 from kvlab.lab.picture.scene import Scene, ShownPhone
 from kvlab.lab.picture.shapes import (
+    HEAVY,
     PHONE,
+    ROUND,
     Box,
     Labels,
     Point,
@@ -20,7 +23,8 @@ from kvlab.lab.picture.shapes import (
     in_a_row,
     write,
 )
-from kvlab.messages import OpId
+from kvlab.messages import NodeId, OpId
+from kvlab.monitor.sentences import mark_of
 from kvlab.trace.operation import TracedOperation
 
 VERBS = {"put": ("writes ", "wrote "), "get": ("reads ", "got "), "delete": ("deletes ", "deleted ")}
@@ -36,9 +40,11 @@ def draw(canvas: Canvas, scene: Scene, layout: Layout) -> dict[OpId, list[Point]
         op, crowd = phone.op, scene.crowded and phone.active
         waits = op is not None and not op.outcome
         color = PHONE if waits or (phone.active and not (op and phone.earlier)) else FAINT
-        frame(canvas, box, color)
-        name = "Many clients" if crowd else phone.name
-        x = canvas.put(box.x + 2, box.y, fit(f" {name} ", box.width - 4), PHONE, bold=True)
+        click = f"customer {phone.name}" if phone.name in (ANN, BEN) and not crowd else ""
+        frame(canvas, box, PHONE if phone.is_chosen else color, HEAVY if phone.is_chosen else ROUND, click)
+        name = f"▶ {phone.name}" if phone.is_chosen else phone.name
+        name = "Many clients" if crowd else name
+        x = canvas.put(box.x + 2, box.y, fit(f" {name} ", box.width - 4), PHONE, bold=True, click=click)
         key = "" if crowd else f"{printable(scene.key if op is None else op.key)} "
         canvas.put(x, box.y, fit(key, box.right - x - 2), DIM)
         inside = canvas.part(box.x + 2, box.y + (2 if layout.roomy else 1), box.width - 3, box.height - 2)
@@ -46,9 +52,16 @@ def draw(canvas: Canvas, scene: Scene, layout: Layout) -> dict[OpId, list[Point]
             inside.put(0, 0, "read and write", TEXT)
         elif op is not None:
             earlier = phone.earlier and scene.op is not op and not waits
-            write(inside, 0, 0, request(op, inside.width, DIM if earlier else TEXT))
-            write(inside, 0, 2 if layout.roomy else 1, result(op, inside.width, earlier=earlier))
-            ways[op.op] = _line(canvas, box, layout, op, phone, color)
+            write(inside, 0, 0, request(op, inside.width, DIM if earlier else TEXT), click)
+            write(inside, 0, 2 if layout.roomy else 1, result(op, inside.width, earlier=earlier), click)
+        is_talking = op is not None and (waits or phone.server is None or (phone.active and scene.busy))
+        if op is not None and is_talking and not crowd:
+            ways[op.op] = _line(canvas, box, layout, op.via, phone, color)
+        elif phone.server is not None and not crowd:
+            _line(canvas, box, layout, phone.server, phone, PHONE if phone.is_chosen else DIM)
+        if phone.server is not None and not crowd:
+            at = f" at {op.via if op is not None and is_talking else phone.server} "
+            canvas.put(box.right - len(at) - 5, box.below - 1, at, TEXT, click=f"connect {phone.name}")
     return ways
 
 
@@ -71,7 +84,12 @@ def result(op: TracedOperation, width: int, *, earlier: bool = False) -> Line:
     if not op.outcome:
         return [Span("waiting")]
     took = duration(op.took_ms)
-    if op.outcome == "ok":
+    if op.anomaly is not None:
+        text, color = f"✗ {mark_of(op.anomaly)}", BAD
+        if not earlier:
+            notes = (", allowed",) if op.anomaly.excuse else (", promise broken", ", a bug")
+            return [Span(text, color, bold=True), Span(first_that_fits(width - len(text), *notes), TEXT)]
+    elif op.outcome == "ok":
         text, color, when = DONE.get(op.kind, "✓ ok"), GOOD, f" in {took}"
     else:  # a read changes nothing, so it's never "not sure"
         (text, color), when = ("✗ error", BAD) if op.kind == "get" else NOT_DONE[op.outcome], f" after {took}"
@@ -81,10 +99,10 @@ def result(op: TracedOperation, width: int, *, earlier: bool = False) -> Line:
 
 
 def _line(
-    canvas: Canvas, box: Box, layout: Layout, op: TracedOperation, phone: ShownPhone, color: str
+    canvas: Canvas, box: Box, layout: Layout, via: NodeId, phone: ShownPhone, color: str
 ) -> list[Point]:
     """Draw the line to the server that the client talks to. Return its cells."""
-    card = layout.cards.get(op.via)
+    card = layout.cards.get(via)
     if card is None:
         return []
     end = card.x + min(3, card.width // 2)

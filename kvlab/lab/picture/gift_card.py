@@ -2,19 +2,9 @@
 
 from __future__ import annotations
 
-import re
-
 from kvlab.copies import Key
+from kvlab.lab.sample_writes import dollars
 from kvlab.trace.operation import TracedOperation
-
-AMOUNT = re.compile(rb"(\$?)(\d{1,6})")
-CARD = b"card:"
-
-
-def dollars(key: Key, values: tuple[bytes, ...]) -> int | None:
-    """Return the amount, if these are one value such as $40. Under a key such as card:7, 40 is one too."""
-    found = AMOUNT.fullmatch(values[0]) if len(values) == 1 else None
-    return int(found[2]) if found and (found[1] or key.startswith(CARD)) else None
 
 
 class GiftCard:

@@ -17,11 +17,13 @@ from kvlab.lab.picture.stage_insets import inset_of
 from kvlab.messages import OpId
 
 
-def draw(canvas: Canvas, scene: Scene, pointed: str = "", *, large: bool = False) -> None:
+def draw(
+    canvas: Canvas, scene: Scene, pointed: str = "", *, large: bool = False, with_inset: bool = True
+) -> None:
     """Draw the scene. `pointed` is what a click at the mouse would do. `large`: values in large letters."""
     if not scene.servers:
         return
-    inset, beside = inset_of(scene), None
+    inset, beside = inset_of(scene) if with_inset else None, None
     if inset is not None and inset.beside is not None:
         beside = inset.beside(canvas.size, len(scene.servers))
     if beside == 0:  # the inset needs the room of one client

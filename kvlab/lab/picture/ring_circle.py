@@ -3,19 +3,23 @@
 from __future__ import annotations
 
 from functools import cache, lru_cache
+from itertools import pairwise
 from math import atan2, cos, hypot, sin, tau
 from typing import NamedTuple, TypeAlias
 
 from kvlab.facts.design.placement import NO_OWNER, Sample
 from kvlab.facts.ring import Arc, owner_at
 from kvlab.lab.drawing.canvas import Canvas
-from kvlab.lab.drawing.theme import BACKGROUND, BAD, DIM, Theme, faded, node_color
+from kvlab.lab.drawing.theme import BACKGROUND, BAD, DIM, FAINT, Theme, faded, node_color
 from kvlab.lab.picture.shapes import Box, Point
 from kvlab.messages import NodeId, RingSpec
 
 WHOLE = (Arc(0.0, 1.0),)
 ZERO = "0 →"
 """What stands above each ring: places count clockwise from the top."""
+
+ARCS_MAX = 130
+"""About as many as a large ring has cells around it."""
 
 Ring: TypeAlias = RingSpec | Sample
 """That of a stage, or what a design has answered."""
@@ -68,10 +72,14 @@ def _arcs(circle: Circle, ring: Ring, dead: frozenset[NodeId], lit: tuple[Arc, .
     def color(place: float) -> str:
         return color_of(_owner_at(ring, place), is_lit(place))
 
+    is_too_fine = has_too_many_arcs(ring)
+
     @cache
     def color_of(owner: NodeId, is_bright: bool) -> str:
         if owner == NO_OWNER:
             return BAD
+        if is_too_fine and (lit == WHOLE or not is_bright):
+            return FAINT
         full = node_color(owner, "down" if owner in dead else "up")
         return full if is_bright and owner not in dead else faded(full)
 
@@ -88,11 +96,19 @@ def _arcs(circle: Circle, ring: Ring, dead: frozenset[NodeId], lit: tuple[Arc, .
     # Without color, an arc is made of its server's number. One that steps back is dotted.
     places = [i / (4 * across) for i in reversed(range(4 * across))]
     for cell, place in {circle.at(place, 0.5): place for place in sorted(places, key=is_lit)}.items():
-        if is_lit(place):
+        if is_lit(place) and color(place) != FAINT:
             canvas.put(*cell, _digit(_owner_at(ring, place)), color(place))
         else:
             canvas.put(*cell, "·", DIM)
     return canvas
+
+
+@lru_cache(maxsize=8)
+def has_too_many_arcs(ring: Ring) -> bool:
+    """Return whether the arcs are shorter than the cells. Their colors would be noise, so they are gray."""
+    if isinstance(ring, Sample):
+        return sum(one.owner != following.owner for one, following in pairwise(ring.keys)) > ARCS_MAX
+    return ring.vnodes * sum(member.weight for member in ring.members) > ARCS_MAX
 
 
 def _owner_at(ring: Ring, place: float) -> NodeId:

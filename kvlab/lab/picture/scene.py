@@ -20,7 +20,8 @@ from kvlab.facts.quorum_overlap import Overlap, Quorums, overlap_of, quorums_of
 from kvlab.facts.server_status import Server, cut_cables, servers_of
 from kvlab.facts.stale_replicas import copies_of
 from kvlab.facts.version_clocks import Versions, versions_of
-from kvlab.lab.picture.animation import ANN, Film, Gone
+from kvlab.lab.drivers.customers import ANN, BEN, Customers
+from kvlab.lab.picture.animation import Film, Gone
 from kvlab.lab.picture.design_facts import DesignFacts, design_facts
 from kvlab.lab.picture.gift_card import GiftCard
 from kvlab.lab.picture.in_flight_message import CLIENT, Flight
@@ -32,7 +33,6 @@ from kvlab.trace import events as e
 from kvlab.trace.cluster_state import State
 from kvlab.trace.operation import TracedOperation
 
-BEN = "Ben"
 WITH_BEN = (Stage.mirrored, Stage.contexts, Stage.conditions)
 """The tour of a stage that introduces one of these begins with two clients."""
 
@@ -44,6 +44,8 @@ class ShownPhone(NamedTuple):
     op: TracedOperation | None
     active: bool  # the scene is about this client
     earlier: bool  # something has happened to the cluster since
+    is_chosen: bool = False  # you have chosen that the keys act for this client
+    server: NodeId | None = None  # that its next request goes to, once you have chosen anything
 
 
 class Scene(msgspec.Struct, frozen=True, kw_only=True):
@@ -106,7 +108,8 @@ class Scene(msgspec.Struct, frozen=True, kw_only=True):
         )
 
 
-def scene_of(film: Film) -> Scene:
+def scene_of(film: Film, customers: Customers | None = None) -> Scene:
+    """Return the frame. With `customers`, it shows whom the keys act for."""
     model, key = film.model, film.key
     copies = copies_of(model, key)
     servers = servers_of(model, copies)
@@ -127,7 +130,7 @@ def scene_of(film: Film) -> Scene:
         ring_focus=None if design else ring_focus(film),
         servers=tuple(sorted(servers, key=lambda one: (one.side, one.zone, int(one.name[1:])))),
         replicas=copies.replicas or tuple(one.name for one in servers),
-        phones=_phones(film),
+        phones=_chosen_phones(film, customers) if customers and customers.are_chosen else _phones(film),
         client=film.client,
         op=film.op,
         count=count_shown(film),
@@ -163,8 +166,21 @@ def _phones(film: Film) -> tuple[ShownPhone, ...]:
     names = [ANN, *others[-1:]]
     if film.stage.calls and ANN not in (*film.asked, film.client):  # named operations have other clients
         names = sorted(list(dict.fromkeys(others))[-2:])
-    asked = {name: film.asked.get(name) for name in names}
+    return tuple(_phone(film, name) for name in names)
+
+
+def _chosen_phones(film: Film, customers: Customers) -> tuple[ShownPhone, ...]:
+    """Return Ann and Ben with their servers, unless a typed line has just named a third client."""
+    if film.op is not None and film.client not in (ANN, BEN):
+        return _phones(film)
     return tuple(
-        ShownPhone(name, op, name == film.client, op is not None and op.started_ms < film.fault_ms)
-        for name, op in asked.items()
+        _phone(film, name)._replace(
+            is_chosen=name == customers.active, server=customers.server(film.model, name)
+        )
+        for name in (ANN, BEN)
     )
+
+
+def _phone(film: Film, name: str) -> ShownPhone:
+    op = film.asked.get(name)
+    return ShownPhone(name, op, name == film.client, op is not None and op.started_ms < film.fault_ms)

@@ -11,6 +11,7 @@ from kvlab.facts.server_status import Server
 from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import counted, fit, printable, shortened, wrapped
+from kvlab.lab.drawing.server_clicks import click_on
 from kvlab.lab.drawing.spans import Line, Span, length
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, BAR, DEAD, DIM, GOOD, TEXT, node_color
 from kvlab.lab.picture import raft_logs, single_server_card
@@ -39,7 +40,6 @@ from kvlab.stage import Stage
 
 BYSTANDER, DEAD_BAR = "#6b7380", "#3a1f1f"
 STATES = {"up": ("●", "up", GOOD), "down": ("✗", "dead", BAD), "paused": ("‖", "paused", ACCENT)}
-VERBS = {"up": "kill", "down": "restart", "paused": "resume"}
 NAME_COLUMNS = 5
 """Columns of a card's head that its name and its margins take."""
 URGENT = 1
@@ -49,7 +49,7 @@ URGENT = 1
 def draw(canvas: Canvas, box: Box, server: Server, scene: Scene, pointed: str, *, large: bool) -> str:
     """Draw a server, and return the color of its frame."""
     dead, inner = server.state == "down", box.width - 2
-    click = f"!{VERBS[server.state]} {server.name}" if server.state in VERBS else ""
+    click = click_on(server.name, server.state)
     color = ACCENT if pointed and click == pointed else _color(server)
     frame(canvas, box, color, DASHED if dead else ROUND, click)
     inside = Box(box.x + 1, box.y + 2, inner, box.height - CARD_FRAME)
@@ -209,8 +209,8 @@ def _alive(server: Server, scene: Scene, width: int, rows: int, blocks: bool) ->
         yield from ranked_text(2, width, DIM, "a tombstone", "tombstone")
     elif server.replica and server.state != "starting" and not server.hints:
         nothing = "empty" if not server.more else "not here"
-        color = BAD if _lacks(scene) else DIM
-        yield from ranked_text(2, width, color, *((nothing, "-") if server.known else ("?",)))
+        color = BAD if server.known and _lacks(scene) else DIM
+        yield from ranked_text(2, width, color, *((nothing, "-") if server.known else ("not known", "?")))
     yield from versions
     yield from others
     yield from _keys(server, scene, width)

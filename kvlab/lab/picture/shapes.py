@@ -53,8 +53,8 @@ Ranked: TypeAlias = tuple[int, Line]
 
 def write(canvas: Canvas, x: int, y: int, line: Line, click: str = "") -> int:
     """Draw a line, and return the column after it."""
-    for text, fg, bg, bold, _ in line:
-        x = canvas.put(x, y, text, fg, bg, bold=bold, click=click)
+    for text, fg, bg, bold, offer in line:
+        x = canvas.put(x, y, text, fg, bg, bold=bold, click=click or offer)
     return x
 
 

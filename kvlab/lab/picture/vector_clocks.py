@@ -22,8 +22,8 @@ from kvlab.facts.version_clocks import (
 from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.format_values import counted, fit, printable, wrapped
-from kvlab.lab.drawing.spans import Line, Span, length
-from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, BAR, DIM, GOOD, TEXT, node_color
+from kvlab.lab.drawing.spans import Line, Span, length, server_span
+from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, BAR, DIM, GOOD, TEXT
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import Box, Ranked, center_lines, duration, items_of, tint
 from kvlab.trace.operation import TracedOperation
@@ -120,7 +120,7 @@ def _table(versions: Sequence[Clocked], stay: Sequence[Clocked], width: int, row
     yield 4, []
     for actor in counts:
         signs = [sign(a, b, actor) for a, b in pairwise(versions)]
-        name = Span(node_of(actor), node_color(node_of(actor)), bold=True)
+        name = server_span(node_of(actor))
         cells = [_count(one, actor, versions if one in stay else ()) for one in versions]
         yield 0, row(cells, name, signs)
     if left_out:

@@ -18,6 +18,8 @@ CLICKS = {
     "partition": "Click to cut the network here.",
     "lose": "Click to cut the cable between {} and {}.",
     "heal": "Click to heal the network.",
+    "customer": "Click to write and read as {}. A second click chooses the server.",
+    "connect": "Click to choose the server of {}.",
     "cluster": "Click to start over with a fresh cluster: {}.",
 }
 """What a click does, by the first word of its line."""
@@ -30,7 +32,9 @@ def draw(canvas: Canvas, view: View) -> None:
     lines = shortened([line for part in text.splitlines() for line in _balanced(part, width)], last, width)
     for y, line in enumerate(lines, start=last - len(lines)):
         canvas.put((canvas.width - cell_len(line)) // 2, y, line, ACCENT if view.notice else TEXT, bold=True)
-    if hint := view.prompt or click_hint(view.pointed):
+    if view.asks_for_text:
+        canvas.put(1, last, view.prompt, ACCENT)
+    elif hint := view.prompt or click_hint(view.pointed) or view.caption.advice:
         _step(canvas, last, hint)
     else:
         _step(canvas, last, view.caption.step, view.caption.do, view.caption.aside)

@@ -13,7 +13,9 @@ from kvlab.lab.drawing.format_values import fit, wrapped
 from kvlab.lab.drawing.spans import Line, Span
 from kvlab.lab.drawing.theme import ACCENT, DIM, TEXT, Theme
 from kvlab.lab.picture.scene import Scene
-from kvlab.lab.screen import bars, caption, help_pages
+from kvlab.lab.picture.shapes import Box, center
+from kvlab.lab.screen import bars, caption, help_pages, panels
+from kvlab.lab.screen.tally_row import tally_line
 from kvlab.lab.tabs import code, data, load, messages, operation, servers
 from kvlab.lab.tabs.styled_lines import column
 from kvlab.lab.tabs.view_model import Tab, View
@@ -69,14 +71,19 @@ def page_size(size: Size) -> Size:
     return size[0], size[1] - 2
 
 
-def with_caption(canvas: Canvas, view: View, scene: Scene | None) -> None:
-    """Draw the open tab with its caption."""
+def with_caption(canvas: Canvas, view: View, scene: Scene | None, four: panels.Panels | None = None) -> None:
+    """Draw the open tab with its caption. In place of the first one, draw these `four` panels."""
     rows = canvas.height - caption.ROWS
     caption.draw(canvas.part(0, rows), view)
     if view.moment.in_past:
         rows -= 1
         caption.time_line(canvas, rows, view.moment)
-    if view.tab in DRAWN:
+    elif view.tally is not None and view.tab in ("cluster", "load"):
+        rows -= 1
+        center(canvas, Box(0, 0, canvas.width, 1), rows, tally_line(view, canvas.width))
+    if four is not None:
+        panels.draw(canvas.part(0, 0, height=rows), four, view.pointed)
+    elif view.tab in DRAWN:
         DRAWN[view.tab](canvas.part(0, 0, height=rows), view)
     elif scene is not None:
         diagrams.draw(canvas.part(0, 0, height=rows), scene, view.pointed)
@@ -103,7 +110,9 @@ def _page(canvas: Canvas, page: Page) -> None:
     half_full = False
     for paragraph in page.paragraphs:
         narrow = page.short and len(paragraph) < half - 1
-        if narrow and half_full:
+        if page.verbatim:
+            lines.append((Span(paragraph, TEXT),))
+        elif narrow and half_full:
             lines[-1] = (Span(lines[-1][0].text.ljust(half - 1), TEXT), Span(paragraph, TEXT))
         else:
             lines += [(Span(line, TEXT),) for line in wrapped(paragraph, width - 2)]

@@ -20,9 +20,20 @@ MOUSE = (
 TABS = ("2 to 7", "Look inside: messages, data, the code that runs.")
 AGAIN = ("A", "Play the last request again, slowly.")
 MORE_FAULTS = ("P C D", "Choose a cut's sides. Cut one way. Wipe a disk.")
-IN_A_DEMO = (("K G", "Write any key. Read any key."), MORE_FAULTS, AGAIN, *MOUSE)
+CUSTOMERS = ("c V O", "Ann or Ben. Their server. Opposite sides of a cut.")
+PALETTE = ("^p", "Find any action by its name.")
+IN_A_DEMO = (
+    ("w g", "Write, or read. K and G take any key."),
+    ("k p h", "Kill a server. Cut the network. Heal it."),
+    CUSTOMERS,
+    MORE_FAULTS,
+    AGAIN,
+    *MOUSE,
+    PALETTE,
+)
 RESIZE = ("a x", "Add a server. Remove a server.")
 IN_THE_LAB = (
+    CUSTOMERS,
     MORE_FAULTS,
     AGAIN,
     ("Enter", "Take the step below the picture."),
@@ -30,6 +41,7 @@ IN_THE_LAB = (
     ("o", "See the ring, quorum, clocks, gossip or trees."),
     TABS,
     ("space", "Stop time. Then b goes back, and n goes on."),
+    PALETTE,
     ("Tab", "Go to the lesson, and on to your code."),
     ("Esc", "Go back, up to the list of chapters."),
 )
@@ -45,14 +57,6 @@ IN_A_REPLAY = (
     AGAIN,
     TABS,
 )
-OF_ONE_KEY = {
-    "step": "Go one step on.",
-    "step_back": "Go one step back.",
-    "slower": "Play at half the speed.",
-    "faster": "Play at twice the speed.",
-    "slow_motion": "Slow the picture. + ends that.",
-}
-"""Help for keys that share a row in the list of all keys."""
 
 
 def count(view: View, size: Size) -> int:
@@ -93,7 +97,8 @@ def _first(canvas: Canvas, view: View) -> None:
 
 def _explained(action: actions.Action, view: View) -> str:
     """Return the help of a key as a sentence, with what the list of all keys has no room for."""
-    text = f"{action.help[0].upper()}{action.help[1:]}."
+    does = action.own_help or action.help
+    text = f"{does[0].upper()}{does[1:]}."
     match action.name:
         case "put":
             return f"{text} K: any key."
@@ -105,7 +110,9 @@ def _explained(action: actions.Action, view: View) -> str:
             return f"{text} {'Its disk stays' if view.model.config.durable else 'It is empty'}."
         case "partition":
             return f"{text} h heals it."
-    return OF_ONE_KEY.get(action.name, text)
+        case "slow_motion":
+            return f"{text} + ends that."
+    return text
 
 
 def _all_keys(view: View) -> list[tuple[str, str, bool]]:

@@ -25,7 +25,7 @@ ROLES: dict[Role, str] = {
 }  # fmt: skip
 
 
-def draw(canvas: Canvas, view: View) -> None:
+def draw(canvas: Canvas, view: View, *, with_events: bool = True) -> None:
     width, height = canvas.size
     source, op, event = view.source, view.op, view.chosen_event()
     if source is None:
@@ -46,6 +46,9 @@ def draw(canvas: Canvas, view: View) -> None:
         _to_the_end(canvas, 3, source, 1)
         return
     found = place(source, op.events, event)
+    if not with_events:
+        _code(canvas, view.model, source, op, event, found)
+        return
     if width >= 118:
         left = width - LIST_WIDTH - 1
         canvas.rule(left)

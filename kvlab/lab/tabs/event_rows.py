@@ -14,6 +14,7 @@ from kvlab.lab.drawing.theme import ACCENT, BAD, DIM, GOOD, TEXT, node_color
 from kvlab.lab.tabs.view_model import ShownOperation
 from kvlab.trace import events as e
 from kvlab.trace.cluster_state import Model
+from kvlab.trace.operation import TracedOperation
 
 Piece: TypeAlias = tuple[str, str]
 """Text and its color."""
@@ -27,6 +28,11 @@ def result_sign(outcome: str) -> tuple[str, str]:
     if not outcome:
         return "○", ACCENT
     return ("✓", GOOD) if outcome == "ok" else ("✗", BAD)
+
+
+def sign_of(op: TracedOperation) -> tuple[str, str]:
+    """Return the same for an operation. An ok with a wrong answer gets no tick."""
+    return result_sign(op.outcome if op.anomaly is None else "failed")
 
 
 def title(op: ShownOperation) -> str:

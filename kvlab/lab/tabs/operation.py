@@ -11,10 +11,11 @@ from kvlab.lab.captions.tabs import result
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import counted, fit, printable, shortened, wrapped
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, FAINT, TEXT, node_color
-from kvlab.lab.tabs.event_rows import TIME, event_row, result_sign, title, window
+from kvlab.lab.tabs.event_rows import TIME, event_row, result_sign, sign_of, title, window
 from kvlab.lab.tabs.view_model import ShownOperation, View
 from kvlab.lab.tabs.waterfall import rows_needed, waterfall
 from kvlab.messages import NodeId
+from kvlab.monitor.sentences import mark_of
 from kvlab.trace.events import AnyEvent, Delivered, MessageDropped, OpEnded, OpStarted, Removed, Sent, Stored
 from kvlab.trace.operation import TracedOperation
 
@@ -30,10 +31,10 @@ def draw(canvas: Canvas, view: View) -> None:
         canvas.rule(main)
         operations(canvas.part(main + 1, 0), view)
         canvas = canvas.part(0, 0, main)
-    _operation(canvas, view)
+    draw_one(canvas, view)
 
 
-def _operation(canvas: Canvas, view: View) -> None:
+def draw_one(canvas: Canvas, view: View) -> None:
     """Draw the operation, with its waterfall if there's room."""
     width, height = canvas.size
     op = view.op
@@ -49,7 +50,7 @@ def _operation(canvas: Canvas, view: View) -> None:
         waterfall(canvas.part(0, y, height=fall), view)
         y += fall
     room = height - y - 1 - len(op.events)  # rows that the events leave free
-    sign, color = result_sign(op.outcome)
+    sign, color = sign_of(op)
     text = f"{sign} {result(view.model, op, view.now_ms)}"
     rows = max(room, 3 if height >= 22 else 2)
     lines = shortened(wrapped(text, width - 2), rows, width - 2)
@@ -180,8 +181,9 @@ def operations(canvas: Canvas, view: View) -> None:
 
 def _short(canvas: Canvas, y: int, number: int, op: TracedOperation, chosen: bool) -> None:
     ground = canvas.mark(y, chosen)
-    sign, color = result_sign(op.outcome)
+    sign, color = sign_of(op)
     took = f"{op.took_ms:.0f} ms" if op.outcome == "ok" else op.outcome
+    took = took if op.anomaly is None else mark_of(op.anomaly).split()[0]
     end = f" {sign} {took:>7}"
     x = canvas.put(1, y, f"{number:>3} ", DIM, ground)
     value = f" = {printable(op.value, 12)}" if op.value is not None else ""

@@ -14,6 +14,7 @@ from kvlab.copies import Key
 from kvlab.facts.server_status import Server
 from kvlab.facts.stale_replicas import KeyCopies
 from kvlab.lab.defaults import DEFAULT_KEY
+from kvlab.lab.drivers.customers import Customers
 from kvlab.lab.drivers.seek_targets import Moment
 from kvlab.lab.tabs.message_rows import MessageRow
 from kvlab.lab.tabs.source_lines import Source
@@ -23,8 +24,13 @@ from kvlab.stages import Stage
 from kvlab.trace.cluster_state import Model, TracedNode
 from kvlab.trace.events import AnyEvent
 from kvlab.trace.operation import TracedOperation
+from kvlab.trace.tally import Tally
 
 Tab: TypeAlias = Literal["cluster", "operation", "data", "messages", "load", "code", "servers"]
+
+
+PANELS_SIZE_MIN = 160, 42
+"""The smallest window in which each of four panels has about the room of a small terminal."""
 
 
 class ShownOperation(TracedOperation, kw_only=True):
@@ -46,6 +52,7 @@ class Caption(msgspec.Struct, frozen=True):
     do: str = ""  # the action of Enter
     aside: str = ""  # a few words after the step
     ends_tour: bool = False
+    advice: str = ""  # which key helps after a refusal. It takes the place of the step
 
 
 class Design(msgspec.Struct, frozen=True):
@@ -72,6 +79,8 @@ class Narration(msgspec.Struct, frozen=True, kw_only=True):
     before: OpId | None = None  # the last request of the previous step, which isn't news
     voting: bool = False  # the picture must not give the answer away
     key: bytes | None = None  # that the step is about, if it names one
+    has_left: bool = False  # you have changed the cluster since, so its texts may be false
+    titles: tuple[str, ...] = ()  # of all steps, while you choose one
 
 
 class View(msgspec.Struct, frozen=True, kw_only=True):
@@ -83,6 +92,7 @@ class View(msgspec.Struct, frozen=True, kw_only=True):
     mine: tuple[str, ...] = ()  # the reader's own files, if they run
     simulated: bool = False
     has_data_dir: bool = False  # its data outlasts the lab
+    is_fixed: bool = False  # no fresh cluster can replace it
     ready: bool = True
     nodes: tuple[TracedNode, ...] = ()
     groups: tuple[tuple[NodeId, ...], ...] = ()  # sides of a cut
@@ -103,6 +113,11 @@ class View(msgspec.Struct, frozen=True, kw_only=True):
     servers: tuple[Server, ...] = ()  # with what each has of it
     keys: tuple[KeyCopies, ...] = ()  # in the data tab, first those whose replicas differ
 
+    # Customers
+    customers: Customers = msgspec.field(default_factory=Customers)
+    tally: Tally | None = None  # at the moment of the picture. None: its row is hidden
+    other_choice: Model | None = None  # the cluster before this one, if one has CP and the other AP
+
     # Messages
     wire: tuple[MessageRow, ...] = ()  # in the messages tab, those in flight
     heartbeats: bool = False  # shown among the messages
@@ -115,6 +130,8 @@ class View(msgspec.Struct, frozen=True, kw_only=True):
 
     # The rest of the screen
     tab: Tab = "cluster"
+    has_room_for_panels: bool = False
+    has_panels: bool = False  # the first tab shows four at once
     caption: Caption = Caption()
     slow_motion: bool = False  # the picture is still showing what happened
     replaying: bool = False  # the picture shows the last request again, and not the present
@@ -127,6 +144,7 @@ class View(msgspec.Struct, frozen=True, kw_only=True):
     notice: str = ""
     notices: tuple[str, ...] = ()  # the last ones, newest first
     prompt: str = ""  # a question for the next keys
+    asks_for_text: bool = False  # you type the answer behind it
     help: int = 0  # page of the keys, from 1
     page: Page | None = None  # to read instead of the tab
     narration: Narration | None = None  # in a demo

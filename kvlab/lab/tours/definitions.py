@@ -12,12 +12,14 @@ waits runs out, the tour stops. Expect only what is certain on real processes to
 from __future__ import annotations
 
 from collections.abc import Callable
+from typing import Any
 
 import msgspec
 
 from kvlab.config import NODES_MAX
 from kvlab.facts.stale_replicas import kept_hints, values_on
 from kvlab.lab.sample_writes import CART, GROCERIES
+from kvlab.lab.tours.claims import Claim
 from kvlab.lab.tours.expectations import (
     Expectation,
     gets_no_ok,
@@ -45,6 +47,8 @@ class TourStep(msgspec.Struct, frozen=True):
     fresh: dict[str, object] = {}  # settings for a fresh cluster, before the setup
     needs: Callable[[Model], bool] | None = None  # what a read, or the time, can have spoiled
     expects: tuple[Expectation, ...] = ()
+    claims: tuple[Claim, ...] = ()  # of a chapter's task
+    check: str = ""  # of that task. It shows why this step has stopped the tour
 
 
 SAVED, BEN_SAVED = writes(), writes(who="Ben")
@@ -65,10 +69,11 @@ class TourPlan(msgspec.Struct, frozen=True, kw_only=True):
     settings: dict[str, object] = {}  # without these, the tour would go another way
     nodes: range = range(1, NODES_MAX + 1)
     invariants: tuple[Expectation, ...] = ()  # of all steps
+    has_checks: bool = False  # it's the tour of a chapter's file
 
 
-def step(text: str, *lines: str, expects: tuple[Expectation, ...] = ()) -> TourStep:
-    return TourStep(text, lines, expects=expects)
+def step(text: str, *lines: str, **more: Any) -> TourStep:
+    return TourStep(text, lines, **more)
 
 
 def noticed(node: str, belief: str, *observers: str) -> tuple[str, ...]:
@@ -104,6 +109,11 @@ def _a_hint(model: Model) -> bool:
 
 def _an_old_copy(model: Model) -> bool:
     return any(values_on(model, node, CART) == (b"milk",) for node in model.nodes)
+
+
+def ben_has_seen_only_milk(model: Model) -> bool:
+    reads = (op for op in model.operations.values() if (op.kind, op.client) == ("get", "ben"))
+    return all(op.values in ((), (b"milk",)) for op in reads)
 
 
 READ = "get cart:42 {ann}"
@@ -235,11 +245,11 @@ TOURS: dict[int, TourPlan] = {
                 ("heal", READ_AT_A, *stored("milk,bread", "{a}")), needs=_an_old_copy,
                 expects=(reads(b"milk,bread"),)),
             step("Are 3 and 3 even better? Kill {a}. Ann saves, and reads.",
-                "quorum r=3 w=3", "kill {a}", BREAD, READ, expects=(writes("unknown"), gets_no_ok("get"))),
+                "quorum r=3 w=3", "kill {a}", "put cart:42 milk,bread,butter {ann}", READ,
+                expects=(writes("unknown"), gets_no_ok("get"))),
             TourStep("Back to 2 and 2. Ben adds eggs, but {b}'s clock is slow.",
                 ("skew {b} -60m", "put cart:42 milk,bread,eggs via {b} as ben"),
-                setup=("restart {a}", "quorum r=2 w=2", f"{READ} r=3", *stored("milk,bread", "{a}"),
-                    SERVERS), expects=(BEN_SAVED,)),
+                setup=("restart {a}", BREAD, "quorum r=2 w=2", SERVERS), expects=(BEN_SAVED,)),
             step("Ben looks again. Does Plum warn him?", "get cart:42 via {b} as ben",
                 expects=(reads(b"milk,bread", who="Ben"),)),
         ),
@@ -255,7 +265,8 @@ TOURS: dict[int, TourPlan] = {
                 "get cart:42 via {b} as ben", "put cart:42 milk,bread via {a}",
                 expects=(reads(b"milk", who="Ben"), SAVED, have(REPLICAS, b"milk,bread"))),
             step("Ben hasn't seen the bread, and adds eggs. Who wins?",
-                "put cart:42 milk,eggs via {b} as ben", expects=(BEN_SAVED, have(REPLICAS, *SIBLINGS))),
+                "put cart:42 milk,eggs via {b} as ben", needs=ben_has_seen_only_milk,
+                expects=(BEN_SAVED, have(REPLICAS, *SIBLINGS))),
             step("Ann opens her cart.", "get cart:42 via {a}", expects=(reads(*SIBLINGS),)),
             step("Ann's app merges the two carts, and writes the result.",
                 "put cart:42 milk,bread,eggs via {a}", expects=(SAVED, have(REPLICAS, b"milk,bread,eggs"))),

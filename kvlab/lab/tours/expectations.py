@@ -5,13 +5,14 @@ They only look at the model, so they ask no node, and change nothing. Servers ar
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Mapping
 from typing import NamedTuple, TypeAlias
 
 from kvlab.copies import Key
 from kvlab.facts.merkle_exchange import comparison_of
 from kvlab.facts.server_phrases import names, they
-from kvlab.facts.stale_replicas import all_keys, kept_hints, values_on
+from kvlab.facts.stale_replicas import all_keys, kept_hints, replicas_of, values_on
 from kvlab.lab.captions.words import client, contents, safe, thing, took
 from kvlab.lab.drawing.format_values import counted
 from kvlab.lab.sample_writes import CART
@@ -92,6 +93,16 @@ def gets_no_ok(kind: str) -> Expectation:
         return Mismatch(f"Ann's {KINDS[kind]} gets an error", _ending(op))
 
     return compare
+
+
+def is_certain(model: Model, _: Placeholders) -> Mismatch | None:
+    """Expect that Ann knows what became of her last write. If not, it may turn up later, as a sibling."""
+    op = _last(model, "put", "Ann")
+    return (
+        Mismatch("Ann's write gets an ok", _ending(op))
+        if op is not None and op.outcome == "unknown"
+        else None
+    )
 
 
 def no_timeout(model: Model, _: Placeholders) -> Mismatch | None:
@@ -215,13 +226,21 @@ def error_in_piece(model: Model) -> Mismatch | None:
     return None
 
 
-def in_words(condition: conditions.Condition) -> str:
+def with_names(line: str, model: Model) -> str:
+    """Replace each place in a tour's line, such as `cart:42#1`, by the server that has it now."""
+    replicas = replicas_of(model, CART)
+    others = [name for name in model.nodes if name not in replicas]
+    places = {"out": next(iter(others), ""), **{str(at): name for at, name in enumerate(replicas, start=1)}}
+    return re.sub(r"cart:42#(\w+)", lambda place: places.get(place[1]) or "a missing replica", line)
+
+
+def in_words(condition: conditions.Condition, model: Model) -> str:
     """Say what a tour's `wait until` waits for."""
     match condition:
         case conditions.Sees(node, other, "=", belief):
             return f"{node} sees {other} as {belief}"
         case conditions.HeldIs(key, node, "=", values):
-            return _has(str(node), values, key)
+            return _has(with_names(str(node), model), values, key)
         case conditions.KeysAre(node, "=", count):
             return f"{node} has {counted(count, 'key')}"
         case conditions.HintsAre(None, "=", count):

@@ -12,7 +12,8 @@ from functools import partial
 
 from kvlab.lab.captions.words import safe
 from kvlab.lab.drivers.base import Driver
-from kvlab.lab.tours.expectations import Mismatch, error_in_piece, in_words
+from kvlab.lab.tours.claims import Claim
+from kvlab.lab.tours.expectations import Mismatch, error_in_piece, in_words, with_names
 from kvlab.lab.tours.placeholders import notice_ms
 from kvlab.lab.tours.tour import Offer, Tour
 from kvlab.messages import OpId
@@ -57,6 +58,8 @@ class Stepper(ABC):
         """Take this step, and tell the tour how it went. Returns whether it's done."""
         try:
             mismatch = await self._run(offer)
+            for claim in offer.claims if mismatch is None else ():
+                tour.results[claim] = await self._lasting(partial(_unless_held, claim)) is None
         except Interrupted:
             return False
         if mismatch is None:
@@ -94,10 +97,10 @@ class Stepper(ABC):
         if error := error_in_piece(self.driver.model):
             return error
         if not possible:
-            return Mismatch(f"`{line}` works", "an error")
+            return Mismatch(f"`{with_names(line, self.driver.model)}` works", "an error")
         if not steps:  # a fresh cluster
             return None
-        return _failure(steps[0]) or await self._lasting(partial(_unreported, steps[0].op))
+        return _failure(steps[0], self.driver.model) or await self._lasting(partial(_unreported, steps[0].op))
 
     async def _watch_wait(self, line: str, running: asyncio.Future[bool]) -> Mismatch | None:
         """Return when the wait has ended, or an error has made it pointless."""
@@ -113,7 +116,8 @@ class Stepper(ABC):
                 return error
             if isinstance(command, WaitUntil) and not announced and self.driver.shown_ms() > usual_ms:
                 limit_s, announced = (command.within or WITHIN_MS) / 1000, True
-                self.show_wait(f"Waiting until {in_words(command.condition)}, for {limit_s:g} s at most.")
+                wanted = in_words(command.condition, self.driver.model)
+                self.show_wait(f"Waiting until {wanted}, for {limit_s:g} s at most.")
 
     async def _lasting(self, compare: Callable[[Model], Mismatch | None]) -> Mismatch | None:
         """Return a mismatch that doesn't go away. A model that has lost events proves none."""
@@ -129,12 +133,17 @@ class Stepper(ABC):
         return error
 
 
-def _failure(step: Step) -> Mismatch | None:
+def _failure(step: Step, model: Model) -> Mismatch | None:
     if step.failure is None:
         return None
     command = step.command
-    expected = in_words(command.condition) if isinstance(command, WaitUntil) else f"`{command}` works"
-    return Mismatch(expected, safe(step.failure.found))
+    if isinstance(command, WaitUntil):
+        return Mismatch(in_words(command.condition, model), safe(step.failure.found))
+    return Mismatch(f"`{with_names(str(command), model)}` works", safe(step.failure.found))
+
+
+def _unless_held(claim: Claim, model: Model) -> Mismatch | None:
+    return None if claim.holds(model) else Mismatch(claim.name, "")
 
 
 def _unreported(op: OpId, model: Model) -> Mismatch | None:

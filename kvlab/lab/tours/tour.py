@@ -26,9 +26,11 @@ from msgspec.structs import replace
 from kvlab import stages
 from kvlab.config import ClusterConfig
 from kvlab.config_check import checked
+from kvlab.lab.tours import claims
 from kvlab.lab.tours.chapter_tours import chapter_tour_of
+from kvlab.lab.tours.claims import Claim
 from kvlab.lab.tours.definitions import PLAIN, SUMMARY, TOURS, TourPlan, TourStep
-from kvlab.lab.tours.expectations import Expectation, Mismatch
+from kvlab.lab.tours.expectations import Expectation, Mismatch, is_certain
 from kvlab.lab.tours.placeholders import placeholders_of
 from kvlab.script.commands import StartCluster
 from kvlab.script.parse import parse_line
@@ -68,6 +70,8 @@ class Offer(msgspec.Struct, frozen=True, kw_only=True):
     invariants: tuple[Expectation, ...] = ()  # also after the setup
     stopped: Mismatch | None = None  # why the step is offered again
     check: int | None = None  # the chapter whose piece may be the cause of that
+    claims: tuple[Claim, ...] = ()  # to judge after the lines
+    task_check: str | None = None  # what shows more of a chapter's file: a check, or "" for all
 
     def mismatch_after_setup(self, model: Model) -> Mismatch | None:
         return self._first_unmet(self.invariants, model)
@@ -87,6 +91,8 @@ class Tour:
     def __init__(self, stage: int | stages.Stage) -> None:
         self.stage = stages.find(stage).number
         self._follow(TOURS.get(self.stage, PLAIN))
+        self.results: dict[Claim, bool] = {}
+        """Whether each claim so far has held."""
         self._progress: TourPoint | None = None
         self._log: list[str] = []  # the cluster's commands when the last step ended
         self._done_ms = 0.0
@@ -111,7 +117,7 @@ class Tour:
         log = _commands(model)
         if self._progress.number > self._last:
             return self._end(self._progress, quiet=log == self._log)
-        by_hand = [] if model.config.own_code else log[len(self._log) :]
+        by_hand = [] if model.config.own_code or self.plan.has_checks else log[len(self._log) :]
         progress, begun = self._by_hand(self._progress, by_hand)
         step = self._steps[progress.number]
         if step is SUMMARY:
@@ -141,7 +147,7 @@ class Tour:
             return self.offer(model).replaces_yours
         if self._progress is None:
             return True
-        if self._progress.number > self._last or model.config.own_code:
+        if self._progress.number > self._last or model.config.own_code or self.plan.has_checks:
             return self._strayed(model, log, self._progress, 0)
         return self._strayed(model, log, *self._by_hand(self._progress, log[len(self._log) :]))
 
@@ -169,7 +175,10 @@ class Tour:
         config = model.config
         offer = self._step(TourPoint(config))
         foreseen = config.own_code and not _had_data(model) and config == self._fitting(config)
-        return offer if foreseen else replace(offer, expects=(), invariants=())
+        if foreseen:
+            return offer
+        # On a busy machine it may time out. But any other design may need more time to start.
+        return replace(offer, expects=() if self.plan is PLAIN else (is_certain,), invariants=())
 
     def _after_stop(self, model: Model, mismatch: Mismatch, log: list[str]) -> Offer:
         progress = self._progress or TourPoint(model.config)
@@ -180,7 +189,8 @@ class Tour:
         ours = Counter(self._step(progress).then.lines) | Counter(progress.lines)
         alone = Counter(_without(log, ("cluster",))) <= ours
         check = _suspect(model) if alone else None
-        return replace(again, stopped=mismatch, check=check, replaces_yours=not alone)
+        task_check = self._steps[progress.number].check if self.plan.has_checks else None
+        return replace(again, stopped=mismatch, check=check, task_check=task_check, replaces_yours=not alone)
 
     def _step(self, progress: TourPoint) -> Offer:
         step, config, before = self._steps[progress.number], progress.config, progress.lines
@@ -200,6 +210,7 @@ class Tour:
             setup=(*fresh, *setup),
             lines=lines,
             expects=step.expects,
+            claims=step.claims,
             invariants=() if step is SUMMARY else self.plan.invariants,
         )
 
@@ -213,13 +224,15 @@ class Tour:
         result = NO_MISTAKE if progress.config.own_code else f"Fixed: {self.plan.fixed}"
         summary = f"{result}\nStill broken: {self.plan.broken}"
         summary = self.plan.ending.format(file=progress.config.stage) or summary
+        broken = (claim.check for claim, has_held in self.results.items() if not has_held)
         return Offer(
             text="",
+            task_check=next(broken, "") if self.plan.has_checks else None,
             number=self._last,
             of=self._last,
             then=progress,
             over=True,
-            ending=summary if quiet else "",
+            ending=(claims.summary(self.results) if self.plan.has_checks else summary) if quiet else "",
             next_stage=next_tour(self.stage),
         )
 

@@ -13,6 +13,7 @@ from kvlab.core.placement import Placement
 from kvlab.core.ring import Ring
 from kvlab.messages import RingSpec
 from kvlab.trace import events as e
+from tests.lab.captions.anomaly_oracle import RULES as ANOMALY_RULES
 from tests.lab.captions.quorum_oracle import RULES as QUORUM_RULES
 from tests.lab.captions.ring_oracle import RULES as RING_RULES
 
@@ -40,6 +41,7 @@ class Facts:
         self.key, self.op, self.event = b"cart:42", "", None  # what the sentence is about
         self.sent, self.landed, self.now_ms = {}, {}, 0.0  # messages by name, and the time on the screen
         self.change = None, None, set()  # the ring before and after the last one, and the keys when it began
+        self.may_break_promises = False  # the servers run a wrong file
         self.by_type, self.parsed = defaultdict(list), {}
 
     def take(self, event):
@@ -276,6 +278,7 @@ LINK = rf"(?:to or from {NODE}|between {NODE} and {NODE})"
 # fmt: off
 RULES = {
     **QUORUM_RULES,
+    **ANOMALY_RULES,
     # A leader and its log
     rf"{NODE} passes {WRITE} on to {NODES}, which it knows as the leader":
         lambda f, node, v, to: writes(f, v) and sent(f, node, to, "Submit"),
@@ -405,10 +408,6 @@ RULES = {
     rf"{NODES} (?:was|were) behind, so the read repaired (?:it|them)":
         lambda f, nodes: exactly(nodes, [x.peer for x in f.all(e.Repaired)]),
     rf"only after {TIME}: {NODE} first waited for {NODES}": waited,
-    rf"The write of {VALUES} got an ok, but no server has it now":
-        lambda f, v: nowhere(f, v)
-            and any(having(f.ops[x.op], e.OpEnded, {"outcome": "ok"}) for x in f.ever(e.OpStarted)
-            if {x.value} == values(v)),
     rf"the answer came from {NODES}":
         lambda f, nodes:
             exactly(nodes,

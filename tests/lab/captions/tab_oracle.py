@@ -4,7 +4,9 @@ import math
 import re
 
 from kvlab.trace import events as e
+from tests.lab.captions.anomaly_oracle import RULES as ANOMALY_RULES
 from tests.lab.captions.oracle import BE, ITEM, NODE, NODES, TIME, among, lasts, named
+from tests.lab.captions.oracle import RULES as SCENE_RULES
 
 WRITES = r"(n\d+:\d+(?:(?:, | and )n\d+:\d+)*)"
 VALUE = r"(a delete|[\w$,.]*\w)"
@@ -254,6 +256,8 @@ LOST = rf"([\d.]+) s {NODE} ✗ {NODE} (the network is cut|the link loses messag
 
 # fmt: off
 RULES = {
+    **ANOMALY_RULES,
+    **{pattern: rule for pattern, rule in SCENE_RULES.items() if " gets (nothing" in pattern},
     # The copies of a key
     rf"{NODES} {BE} behind: no copy yet":
         lambda f, nodes: reported(f) and among(nodes, [x for x, has in compared(f).items() if has is None]),

@@ -17,6 +17,7 @@ from kvlab.design.examples import example
 from kvlab.design.loader import declared
 from kvlab.errors import UserError
 from kvlab.facts.stale_replicas import copies_of
+from kvlab.lab.captions.anomalies import wrong_answer
 from kvlab.lab.captions.replica_comparison import on_a_dead_node, verdict
 from kvlab.lab.captions.tabs import deed, result
 from kvlab.lab.captions.words import COLUMNS, ROWS
@@ -38,8 +39,10 @@ from tests.lab.captions.oracle import (
     Facts,
     objection,
 )
+from tests.lab.captions.random_days import random_line, settings
 from tests.lab.headless_lab import Reader
 from tests.lab.sample_events import panel
+from tests.monitor.files import WRONG, saved
 
 ACTIONS = 25 if seeds.FIRST else 12
 MESSAGES = e.Sent | e.Delivered | e.MessageDropped | e.AnsweredItself | e.Asked | e.Answered | e.ContextPassed
@@ -154,58 +157,6 @@ class Skeptic(Reader):
         if "stand-in with the hint" in offer.text:
             assert facts.hints[named], offer
         self.enter()
-
-
-def settings(stage, random, durable):
-    chosen = {"durable": durable, "seed": random.randrange(1000), "gossip_ms": 400}
-    if stage.ring:
-        chosen |= {"nodes": random.choice([3, 4, 5, 5, 7]), "zones": random.choice([1, 1, 2])}
-    if stage.leader:
-        chosen |= {"nodes": random.choice([3, 4, 5]), "gossip_ms": 200}
-    if stage.mirrored:
-        chosen["choice"] = random.choice(["cp", "ap"])
-    if stage.quorum and random.random() < 0.4:
-        chosen |= {"r": random.randint(1, 3), "w": random.randint(1, 3)}
-    if stage.hints:
-        chosen["hint_ttl_ms"] = random.choice([5000, 60_000, 60_000])
-    return chosen
-
-
-def random_line(reader, random, number):
-    world, nodes = reader.run.world, reader.model.nodes
-    members = [name for name, node in nodes.items() if node.state != "left"]
-    one, other = random.choice(members), random.choice(members)
-    away = [name for name in members if nodes[name].state != "up"] or [one]
-    key = random.choice(["cart:42", "cart:42", "cart:42", "cart:7"])
-    how = f"via {random.choice(world.up() or members)} {random.choice(['', '', 'as ben'])}"
-    old = reader.model.items.get(one, {}).get(key.encode(), b"missing").decode()
-    cut = random.randrange(1, max(2, len(members)))
-    random.shuffle(members)
-    lines = {
-        f"put {key} v{number} {how}": 8,
-        f"put {key} v{number} {how} {random.choice(['w=1', 'w=3', 'blind', 'ttl=3s'])}": 2,
-        f"put {key} v{number} {how} if {old}": 4 * world.stage.leader,
-        f"get {key} {how}": 7,
-        f"del {key} {how}": 1,
-        f"kill {one}": 3,
-        f"restart {random.choice(away)} {random.choice(['', 'empty'])}": 4,
-        f"pause {one}": 1,
-        f"resume {random.choice(away)}": 2,
-        f"partition {' '.join(members[:cut])} | {' '.join(members[cut:])}": 2 * (len(members) > 1),
-        "heal": 3,
-        f"slow {one} {random.choice([0, 500, 900])}ms": 1,
-        random.choice([f"lose {one} {other} 100%", f"cut from {one} to {other}"]): 1 * (one != other),
-        f"skew {one} {random.choice(['-10m', '+5s', '+0ms'])}": 1,
-        f"add n{len(nodes) + 1}": 0.5,
-        f"remove {one}": 0.5,
-    }
-    if world.stage.quorum and not world.stage.contexts:
-        lines |= {"show quorum": 2, f"quorum {random.choice('rw')}={random.randint(1, 3)}": 2}
-    if world.stage.trees:
-        lines |= {"show trees": 2, f"show trees part={random.choice(['next', 'top', 'level2'])}": 1}
-    if world.stage.gossip:
-        lines |= {f"show gossip of {one}": 2, "show gossip": 1}
-    return random.choices(list(lines), list(lines.values()))[0]
 
 
 @pytest.mark.long
@@ -391,3 +342,53 @@ def test_a_method_with_the_name_of_one_of_our_messages_is_a_call_like_any_other(
         Path("mine.py").write_text(example("primary_backup").read_text().replace("keep", method))
         shown.append(screens("mine.py"))
     assert shown[0] == shown[1]
+
+
+# -- wrong answers -------------------------------------------------------------------------------
+
+STALE = ["put cart:42 v1 via n3", "partition n2 | others", "put cart:42 v2 via n3", "get cart:42 via n2"]
+
+
+@pytest.mark.parametrize(
+    "lie",
+    [
+        "That misses Ann's [v1], which got an ok.",
+        "That misses Ben's [v2], which got an ok.",
+        "Ann's [v2] got an ok, but is lost: no server stores it.",
+        "But Ann's [v1] had replaced [v2].",
+        "R = 2 with W = 2 allows that.",
+        "Chapter 5 makes no promise with a wrong clock.",
+        "Chapter 5 broke its promise.",
+    ],
+)
+def test_the_oracle_objects_to_a_false_accusation(lie):
+    with Skeptic(5, r=1) as reader:
+        for line in STALE:
+            reader.begin(line, 50)
+    assert (
+        reader.said[-1]
+        == "Ann gets v1. That misses Ann's [v2], which got an ok. R = 1 with W = 2 allows that."
+    )
+    assert objection(reader.facts, lie).startswith("false")
+
+
+@pytest.mark.long
+@each_seed(20)
+@pytest.mark.parametrize("file", [(5,), (6,), (8,), *WRONG], ids=lambda file: f"{file[0]}-{file[-1]}"[:20])
+def test_each_mark_on_a_right_or_wrong_file_agrees_with_the_events(file, seed, tmp_path):
+    """Only the marks are judged here. test_design_sentences.py has the other sentences about such a file."""
+    random = Random(f"{file} {seed}")
+    with Reader(saved(tmp_path, *file), seed=seed, timeout_ms=200) as reader:
+        for number in range(40):
+            with contextlib.suppress(UserError):
+                reader.do(random_line(reader, random, number))
+        model, log = reader.model, list(reader.run.timeline)
+    facts = Facts(model.config, log)
+    facts.may_break_promises = file in WRONG
+    for event in log:
+        facts.take(event)
+        if isinstance(event, e.AnomalyFound):
+            facts.op, facts.key = event.request, event.key
+            sentence = wrong_answer(model, model.operations[event.request])
+            assert not objection(facts, sentence), sentence
+    assert model.tally.answered

@@ -78,7 +78,7 @@ def test_a_server_without_the_cart_loses_nothing():
 
 
 def test_an_empty_answer_is_explained_if_other_servers_have_the_cart():
-    assert after(4, "put cart:42 milk", "kill n3", "restart n3", "get cart:42") == (
+    assert after(4, "put cart:42 milk ttl=60s", "kill n3", "restart n3", "get cart:42") == (
         "Ann gets nothing, although n2 and n4 have milk: the answer came from n3."
     )
 

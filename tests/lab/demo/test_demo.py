@@ -153,7 +153,7 @@ def test_a_failed_step_can_be_tried_again() -> None:
     async def fail(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "right arrow: next")
         await pilot.press("c")
-        await shows(pilot, app, "c (skip) doesn't work now: no step has failed.")
+        await shows(pilot, app, "Now Ben writes and reads")
         await pilot.press("right")
         await shows(pilot, app, "This step failed", "Expected: kill n9", "r: try again, c: skip")
         failed = app.driver

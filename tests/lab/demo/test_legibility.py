@@ -175,9 +175,10 @@ def test_the_clocks_say_when_there_are_none():
 
 @pytest.mark.long
 @pytest.mark.parametrize(
-    ("words", "rule"), [("in both rows", "2 + 2 > 3"), ("can miss a write", "1 + 1 < 3")]
+    ("words", "rule", "mark"),
+    [("in both rows", "2 + 2 > 3", "✓ read"), ("can miss a write", "1 + 1 < 3", "✗ old value")],
 )
-def test_demo_5_shows_its_sum_large(words, rule):
+def test_demo_5_shows_its_sum_large(words, rule, mark):
     rows = drawn(end_of(5, words))
     assert places_of(rule, rows)
-    assert re.search("Write, W.*✓ saved.*Read, R.*✓ read", "".join(rows))
+    assert re.search(f"Write, W.*✓ saved.*Read, R.*{mark}", "".join(rows))

@@ -137,7 +137,7 @@ def test_a_read_meets_the_write(shown):
 
 def test_a_read_with_too_few_answers_misses_it(shown):
     picture, said = shown(5, *APART, edits={"3, 2, 2": "3, 1, 2"})
-    assert said == "Ann gets nothing. The write counted n2 and n4. The read counted n5. No server is in both."
+    assert said == "Ann gets nothing. That misses Ann's [milk], which got an ok. Your file broke its promise."
     assert "in both" not in picture
     assert "No: 1 + 2 = 3" in picture
 

@@ -348,7 +348,8 @@ def test_every_frame_fits_and_every_click_is_a_command(stage, seed):
         stage.number, *random_lines(random, nodes), each_frame=look, careless=True, nodes=nodes, **zones
     )
     assert film.model.items == driver.model.items
-    assert all(parse_line(click[1:]) for click in clicks if not click.startswith("!cluster"))
+    of_the_screen = ("!cluster ", "customer ", "server ")
+    assert all(parse_line(click[1:]) for click in clicks if not click.startswith(of_the_screen))
 
 
 @pytest.mark.parametrize("scripted", [False, True])

@@ -21,8 +21,9 @@ from kvlab.lab.captions.scene_caption import sentence
 from kvlab.lab.defaults import default_config
 from kvlab.lab.diagrams.ring import layout
 from kvlab.lab.drawing.canvas import Canvas
-from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DEAD, Theme, faded, node_color
+from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DEAD, FAINT, Theme, faded, node_color
 from kvlab.lab.picture.animation import Film
+from kvlab.lab.picture.ring_circle import ARCS_MAX
 from kvlab.lab.picture.scene import scene_of
 from kvlab.script.parse import ScriptError
 from kvlab.script.validate import validated
@@ -115,7 +116,8 @@ def check_circle(screen, truth, lit):
     for there, color in pixels:
         owner = truth.ring.at(int(there * RING_SIZE))
         full = node_color(owner) if owner in truth.hosts else DEAD
-        assert color == (full if lit(there) and owner in truth.hosts else faded(full)), (there, owner)
+        colors = {full if lit(there) and owner in truth.hosts else faded(full)}
+        assert color in (colors | {FAINT} if len(truth.tokens) > ARCS_MAX else colors), (there, owner)
     for _, x, y, _, ground in screen.marks(r"●(?! a token)"):
         near = [node for there, node in truth.tokens if screen.is_near(x, y, there, 9)]
         assert ground in [faded(node_color(node) if node in truth.hosts else BAD) for node in near]

@@ -11,8 +11,8 @@ from kvlab.lab.diagrams.fault_summary import faults_of
 from kvlab.lab.diagrams.gossip.heartbeat_marks import believed, name_and_state
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import fit
-from kvlab.lab.drawing.spans import Line, Span, length
-from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, GOOD, TEXT, node_color
+from kvlab.lab.drawing.spans import Line, Span, length, server_span
+from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, GOOD, TEXT
 from kvlab.lab.picture.design_facts import DesignFacts
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import Box, center, center_lines, first_that_fits, write
@@ -60,7 +60,7 @@ def _history(beliefs: Beliefs, about: NodeId, width: int) -> Iterator[Line]:
         moments = [start_ms + cell * cell_ms for cell in range(cells)]
         bar = [_cell(found, at_ms + cell_ms) if at_ms <= beliefs.now_ms else Span(" ") for at_ms in moments]
         runs = [cell._replace(text=cell.text * len([*alike])) for cell, alike in groupby(bar)]
-        name = Span(node.ljust(NAME_COLUMNS), node_color(node), bold=True)
+        name = server_span(node, node.ljust(NAME_COLUMNS))
         yield [name, *runs, Span(" "), *_verdict(found, beliefs.fault_ms)]
     late = f"{seconds(start_ms - beliefs.fault_ms)} after " if start_ms > beliefs.fault_ms else ""
     begins = f"▲ {late}the last fault or start"
@@ -101,7 +101,7 @@ def _table(beliefs: Beliefs, width: int) -> Iterator[Line]:
     for name, node in beliefs.nodes.items():
         if node.state != "up":
             continue
-        start = [Span(name, node_color(name), bold=True), Span(" believes" * (label > NAME_COLUMNS), TEXT)]
+        start = [server_span(name), Span(" believes" * (label > NAME_COLUMNS), TEXT)]
         cells = (_in_a_column([_belief(beliefs, name, peer, column)], column) for peer in beliefs.nodes)
         yield [*start, Span(" " * (label - length(start))), *(span for cell in cells for span in cell)]
 

@@ -12,8 +12,8 @@ from kvlab.facts.server_status import Server
 from kvlab.lab.diagrams.fault_summary import faults_of
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import amount, fit, printable, size_of
-from kvlab.lab.drawing.spans import Line, Span, length
-from kvlab.lab.drawing.theme import BACKGROUND, BAD, DIM, GOOD, TEXT, node_color
+from kvlab.lab.drawing.spans import Line, Span, length, server_span
+from kvlab.lab.drawing.theme import BACKGROUND, BAD, DIM, GOOD, TEXT
 from kvlab.lab.picture.design_facts import DesignFacts
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import NOTE, PHONE, Box, center, first_that_fits, in_a_row, write
@@ -71,8 +71,8 @@ def _differences(scene: Scene, found: ReplicaRepair, width: int, rows: int) -> I
 
 def _name(server: Server) -> Span:
     if server.state == "down":
-        return Span(f"{server.name}✗", BAD, bold=True)
-    return Span(server.name, node_color(server.name), bold=True)
+        return server_span(server.name, f"{server.name}✗", BAD)
+    return server_span(server.name)
 
 
 def _values(difference: Difference, server: Server, width: int) -> Line:
@@ -97,7 +97,7 @@ def _updates(found: ReplicaRepair, width: int, rows: int) -> Iterator[Line]:
 
 
 def _update(update: Updated, width: int) -> Line:
-    line = [Span(f"{seconds(update.at_ms):>8}  "), Span(update.node, node_color(update.node), bold=True)]
+    line = [Span(f"{seconds(update.at_ms):>8}  "), server_span(update.node)]
     key = printable(update.key, KEY_COLUMNS)
     if update.values:
         line += [Span(f" stored {key} = ", TEXT), *in_a_row(update.values, width // 4)]

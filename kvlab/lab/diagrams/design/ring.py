@@ -11,13 +11,13 @@ from kvlab.facts.server_phrases import number_of
 from kvlab.lab.diagrams import ring as our_ring
 from kvlab.lab.diagrams import ring_marks, ring_panel
 from kvlab.lab.diagrams.ring_marks import FOLLOWED, LANES
-from kvlab.lab.diagrams.ring_panel import GAP, Block, server_name, share_bar, text_lines, what_it_has
+from kvlab.lab.diagrams.ring_panel import GAP, Block, share_bar, text_lines, what_it_has
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import printable
-from kvlab.lab.drawing.spans import Span
+from kvlab.lab.drawing.spans import Span, server_span
 from kvlab.lab.drawing.theme import ACCENT, BAD, DIM, GOOD, TEXT
 from kvlab.lab.picture.design_facts import DesignFacts
-from kvlab.lab.picture.ring_circle import WHOLE, Circle
+from kvlab.lab.picture.ring_circle import WHOLE, Circle, has_too_many_arcs
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import Box, center_lines, first_that_fits
 from kvlab.messages import NodeId
@@ -73,6 +73,8 @@ def _circle(
     name = printable(scene.key, ring.box.width // 3)
     ring_marks.inside(labels, ring, start, [Span(f" {name} ", ACCENT, bold=True)])
     words = ["bright: carts", "that move"] if shows_moves else ["color: a cart's", "first replica"]
+    if has_too_many_arcs(sample) and not shows_moves:
+        words = ["gray: too many", "arcs to draw"]
     key_is_high = ring.at(start, 0)[1] < ring.box.y + ring.box.height // 2
     ring_marks.middle(labels, ring, [[Span(text)] for text in words], lower=2 if key_is_high else -2)
 
@@ -84,13 +86,13 @@ def _replicas(scene: Scene, replicas: tuple[NodeId, ...], sample: Sample, width:
     title = [key, Span(f" hash {place_of(scene.key):.3f}" if sample.is_ring else "", TEXT)]
     lines = [
         [
-            server_name(node),
+            server_span(node),
             Span(f" replica {number} ", GOOD, bold=True),
             *what_it_has(scene, node, width - len(f"{node} replica {number} has ")),
         ]
         for number, node in enumerate(replicas, start=1)
     ]
-    in_a_row = [key, *(span for node in replicas for span in (Span(" "), server_name(node)))]
+    in_a_row = [key, *(span for node in replicas for span in (Span(" "), server_span(node)))]
     yield Block([title, *lines], [in_a_row], rank=1)
     yield GAP
 
@@ -105,7 +107,7 @@ def _shares(scene: Scene, placement: Placement, width: int) -> Iterator[Block]:
     yield Block([[Span(head, TEXT, bold=True)]])
     largest = max(_share(sample, server.name) for server in scene.servers) or 1.0
     for server in sorted(scene.servers, key=lambda one: number_of(one.name)):
-        name = [server_name(server.name), Span(" " * (NAME_COLUMNS - len(server.name)))]
+        name = [server_span(server.name), Span(" " * (NAME_COLUMNS - len(server.name)))]
         share = _share(sample, server.name)
         bar = share_bar(server.name, share, largest, column) if share else [Span("0%".ljust(column), TEXT)]
         keys = Span("dead", BAD) if server.state == "down" else Span(f"{server.node.keys:,}", TEXT)

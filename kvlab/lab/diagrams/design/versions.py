@@ -9,8 +9,8 @@ from kvlab.lab.diagrams.fault_summary import faults_of
 from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import fit, printable, shortened, wrapped
-from kvlab.lab.drawing.spans import Line, Span, length
-from kvlab.lab.drawing.theme import ACCENT, BAD, DIM, TEXT, node_color
+from kvlab.lab.drawing.spans import Line, Span, length, server_span
+from kvlab.lab.drawing.theme import ACCENT, BAD, DIM, TEXT
 from kvlab.lab.picture import clients
 from kvlab.lab.picture.design_facts import DesignFacts
 from kvlab.lab.picture.scene import Scene
@@ -79,7 +79,7 @@ def _copies(scene: Scene, versions: SavedVersions, width: int, rows: int) -> Ite
 def _head(scene: Scene, copy: SavedCopy, width: int) -> Line:
     dead = scene.in_state("down")
     line = [
-        Span(f"{node}✗ ", BAD, bold=True) if node in dead else Span(f"{node} ", node_color(node), bold=True)
+        server_span(node, f"{node}✗ ", BAD) if node in dead else server_span(node, f"{node} ")
         for node in copy.nodes
     ]
     if copy.role == "no replica":

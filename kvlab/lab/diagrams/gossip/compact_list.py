@@ -5,6 +5,7 @@ from __future__ import annotations
 from kvlab.facts.gossip import Opinion, Rumor
 from kvlab.lab.diagrams.gossip import heartbeat_marks
 from kvlab.lab.drawing.canvas import Canvas
+from kvlab.lab.drawing.server_clicks import click_on
 from kvlab.lab.drawing.spans import Span, length
 from kvlab.lab.drawing.theme import BACKGROUND, BAD, GOOD, TEXT, node_color
 from kvlab.lab.picture.scene import Scene
@@ -44,11 +45,11 @@ def _server_in_question(canvas: Canvas, box: Box, scene: Scene, rumor: Rumor) ->
     ]
     cuts = heartbeat_marks.other_cuts(rumor, box.width - length(line))
     line.append(Span(cuts, BACKGROUND, BAD, True) if cuts else Span(after, TEXT))
-    center(canvas, box, box.y, line, heartbeat_marks.click(rumor.about, rumor.state))
+    center(canvas, box, box.y, line, click_on(rumor.about, rumor.state))
 
 
 def _line(canvas: Canvas, opinion: Opinion, scene: Scene, rumor: Rumor) -> None:
-    name, click = opinion.name, heartbeat_marks.click(opinion.name, opinion.state)
+    name, click = opinion.name, click_on(opinion.name, opinion.state)
     if opinion.state != "up":
         write(canvas, 0, 0, heartbeat_marks.name_and_state(name, opinion.state), click)
         return

@@ -8,9 +8,9 @@ from kvlab.config import ClusterConfig
 from kvlab.core.membership import UNHEARD
 from kvlab.facts.gossip import Opinion, Rumor
 from kvlab.lab.drawing.format_values import counted
-from kvlab.lab.drawing.spans import Line, Span, length
-from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, GOOD, TEXT, node_color
-from kvlab.lab.picture.server_cards import STATES, VERBS
+from kvlab.lab.drawing.spans import Line, Span, length, server_span
+from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, GOOD, TEXT
+from kvlab.lab.picture.server_cards import STATES
 from kvlab.lab.picture.shapes import duration, first_that_fits
 from kvlab.messages import NodeId, Row
 from kvlab.trace.cluster_state import State
@@ -153,14 +153,9 @@ def rule(config: ClusterConfig, width: int) -> Line:
 def name_and_state(name: NodeId, state: State) -> Line:
     sign, word, color = STATES.get(state, ("○", state, DIM))
     return [
-        Span(f"{name} ", BAD if state == "down" else node_color(name), bold=True),
+        server_span(name, f"{name} ", BAD if state == "down" else ""),
         Span(f"{sign} {word}", color),
     ]
-
-
-def click(name: NodeId, state: State) -> str:
-    """Return what a click on this server does."""
-    return f"!{VERBS[state]} {name}" if state in VERBS else ""
 
 
 def heartbeat(rumor: Rumor, config: ClusterConfig) -> tuple[str, str, str]:

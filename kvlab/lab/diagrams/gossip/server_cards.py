@@ -12,6 +12,7 @@ from kvlab.facts.gossip import Opinion, Rumor
 from kvlab.lab.diagrams.gossip import heartbeat_marks
 from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.canvas import Canvas
+from kvlab.lab.drawing.server_clicks import click_on
 from kvlab.lab.drawing.spans import Line, Span, length
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, FAINT, GOOD, TEXT, node_color
 from kvlab.lab.picture.scene import Scene
@@ -119,7 +120,7 @@ def _cable_into(opinion: Opinion, scene: Scene) -> Cable | None:
     flight = scene.passing
     if flight is not None and flight.told is not None and flight.to == opinion.name:
         return Cable(flight.told, flight.progress(scene.now_s))
-    if opinion.changed is None or opinion.row is None:
+    if opinion.changed is None or opinion.row is None or opinion.changed.sender not in scene.in_state("up"):
         return None
     stopped = opinion.row.age_ms >= scene.config.suspect_ms and not opinion.changed.row.accusers
     return None if stopped else Cable(opinion.changed, 1.0)  # a number from long ago would seem to flow
@@ -129,7 +130,7 @@ def _cable_into(opinion: Opinion, scene: Scene) -> Cable | None:
 
 
 def _server_in_question(canvas: Canvas, scene: Scene, rumor: Rumor, box: Box) -> None:
-    click, dead = heartbeat_marks.click(rumor.about, rumor.state), rumor.state == "down"
+    click, dead = click_on(rumor.about, rumor.state), rumor.state == "down"
     color = GOOD if rumor.state == "up" else BAD
     if box.height > 1:
         frame(canvas, box, BAD if dead else TEXT, DASHED if dead else ROUND, click)
@@ -153,7 +154,7 @@ def _server_in_question(canvas: Canvas, scene: Scene, rumor: Rumor, box: Box) ->
 
 
 def _card(canvas: Canvas, box: Box, opinion: Opinion, scene: Scene, rumor: Rumor, rows: Rows) -> None:
-    click, dead = heartbeat_marks.click(opinion.name, opinion.state), opinion.state == "down"
+    click, dead = click_on(opinion.name, opinion.state), opinion.state == "down"
     frame(canvas, box, BAD if dead else DIM, DASHED if dead else ROUND, click)
     canvas.put(box.x + 1, box.y, f" {opinion.name} ", node_color(opinion.name), bold=True, click=click)
     if opinion.state != "up":

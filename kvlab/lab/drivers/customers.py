@@ -1,0 +1,118 @@
+"""Customers: who acts, which server each one talks to, and the lines of their requests.
+
+Ann's lines have no `as`, like those of the tours and the demos. So she goes on with the context that a script
+has left her. Such lines have a context for each server, so after a move her write is `roaming`.
+"""
+
+from __future__ import annotations
+
+from kvlab.copies import Key
+from kvlab.facts.stale_replicas import copies_of, replicas_of
+from kvlab.lab import sample_writes
+from kvlab.messages import NodeId
+from kvlab.script.client import NOTHING, Client
+from kvlab.text.script_words import quoted
+from kvlab.trace.cluster_state import Model
+
+ANN, BEN = "Ann", "Ben"
+IN_A_SCRIPT = {ANN: "", BEN: "ben"}
+
+
+def side_of(model: Model, node: NodeId) -> list[NodeId]:
+    """Return the servers on this one's side of a cut, dead or alive. Without a cut, that's all."""
+    return [*next((group for group in model.groups if node in group), model.nodes)]
+
+
+def running(model: Model) -> list[NodeId]:
+    return [name for name, node in model.nodes.items() if node.state == "up"]
+
+
+class Customers:
+    """The two customers of one cluster. Its `client` remembers their requests, also those of a script."""
+
+    def __init__(self, client: Client | None = None) -> None:
+        self._client = client  # a recording has none
+        self.active = ANN
+        self.are_chosen = False
+        """Whether you have chosen a customer or a server. Only then, the picture points them out."""
+        self._servers = {} if client is None else client.last_via
+
+    @property
+    def other(self) -> str:
+        return BEN if self.active == ANN else ANN
+
+    def choose(self, name: str) -> None:
+        self.active, self.are_chosen = name, True
+
+    def reset(self) -> None:
+        """Let Ann act again, and stop pointing her out."""
+        self.active, self.are_chosen = ANN, False
+
+    def connect(self, name: str, node: NodeId) -> None:
+        self._servers[IN_A_SCRIPT[name]], self.are_chosen = node, True
+
+    def server(self, model: Model, name: str = "") -> NodeId | None:
+        """Return the server that a customer talks to, by default the active one. None: no server is up.
+
+        If theirs is down, they go to another one, if possible on its side. They begin at opposite ends.
+        """
+        name = name or self.active
+        up = running(model) if name == ANN else running(model)[::-1]
+        last = self._servers.get(IN_A_SCRIPT[name])
+        near = [] if last is None else [last, *(node for node in up if node in side_of(model, last))]
+        return next((node for node in (*near, *up) if node in up), None)
+
+    def are_apart(self, model: Model) -> bool:
+        ann = self.server(model, ANN)
+        return ann is not None and self.server(model, BEN) not in side_of(model, ann)
+
+    def opposite_servers(self, model: Model, key: Key) -> dict[str, NodeId]:
+        """Return a server for Ann on the first side of a cut, and one for Ben on the last. {}: there's none.
+
+        A customer who has to move gets a replica of the key, if that side has one.
+        """
+        up = running(model)
+        sides = [side for group in model.groups if (side := [node for node in group if node in up])]
+        if len(sides) < 2:
+            return {}
+        servers = {}
+        for name, side in ((ANN, sides[0]), (BEN, sides[-1])):
+            wanted = (self._servers.get(IN_A_SCRIPT[name]), *replicas_of(model, key), *side)
+            servers[name] = next(node for node in wanted if node is not None and node in side)
+        return servers
+
+    # -- requests ------------------------------------------------------------------------------------
+
+    def get_line(self, model: Model, key: Key) -> str:
+        return f"get {quoted(key)}{self._sender(model)}"
+
+    def put_line(self, model: Model, key: Key, value: str = "") -> str:
+        line = f"put {quoted(key)} {quoted(value or self.next_value(model, key))}{self._sender(model)}"
+        via, client = self.server(model), self._client
+        has_roamed = (
+            self.active == ANN and client is not None and via is not None and client.has_roamed(key, via)
+        )
+        return f"{line} roaming" if has_roamed else line
+
+    def _sender(self, model: Model) -> str:
+        via = self.server(model)
+        if self.active == BEN:
+            return f" via {via} as {IN_A_SCRIPT[BEN]}"
+        return "" if [via] == running(model)[:1] else f" via {via}"
+
+    def next_value(self, model: Model, key: Key) -> str:
+        """Return the cart that the active customer knows, with one more thing in it. Or pay from a gift card.
+
+        With contexts, they know what they have seen. Otherwise, it's what the servers on their side have.
+        """
+        stored, via, client = copies_of(model, key).stored, self.server(model), self._client
+        side = [] if via is None else side_of(model, via)
+        known = [value for copy in stored if copy.node in side for value in copy.values]
+        everywhere = [value for copy in stored for value in copy.values]
+        has_contexts = client is not None and client.world.stage.contexts
+        if client is not None and has_contexts:
+            seen = client.last_seen.get((IN_A_SCRIPT[self.active], key), NOTHING).values
+            known = [*seen] if seen or not sample_writes.is_a_card(key, known) else known
+        return sample_writes.next_value(
+            key, known, everywhere, is_ben=self.active == BEN, merges=has_contexts
+        )

@@ -1,0 +1,51 @@
+"""Run `kvlab check` on a chapter's file while the lab goes on, and return its report as a page."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import os
+import shlex
+import signal
+import sys
+from pathlib import Path
+
+from kvlab import stages
+from kvlab.config import ClusterConfig
+from kvlab.course.mydb.step_files import mydb_file
+from kvlab.lab.drawing.canvas import Size
+from kvlab.script.help import Page
+from kvlab.text.cells import without_controls
+from kvlab.text.wrapping import short_path
+from kvlab.world.child_imports import same_imports
+
+
+def check_arguments(config: ClusterConfig, check: str) -> list[str]:
+    """Return the words after `kvlab` that run this check on the cluster's file, or with "" all checks."""
+    path = Path(stages.find(config.stage).file)
+    file = mydb_file(path)
+    assert file is not None  # only its tour names checks
+    return ["check", file.step, "--piece", str(short_path(path)), *(["--only", check] if check else [])]
+
+
+def check_line(config: ClusterConfig, check: str) -> str:
+    return shlex.join(["kvlab", *check_arguments(config, check)])
+
+
+async def report_of(config: ClusterConfig, check: str, room: Size) -> Page:
+    """If you cancel this, the check ends."""
+    window = {"COLUMNS": str(room[0]), "LINES": str(room[1]), "PYTHONIOENCODING": "utf-8"}
+    child = await asyncio.create_subprocess_exec(
+        sys.executable, "-m", "kvlab", *check_arguments(config, check),
+        stdin=asyncio.subprocess.DEVNULL, stdout=asyncio.subprocess.PIPE, stderr=asyncio.subprocess.STDOUT,
+        env={**same_imports(), **window}, start_new_session=True,
+    )  # fmt: skip
+    try:
+        output, _ = await child.communicate()
+    except asyncio.CancelledError:
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(child.pid, signal.SIGKILL)  # with its workers
+        await child.communicate()
+        raise
+    lines = output.decode(errors="replace").strip("\n").splitlines()
+    return Page(check_line(config, check), tuple(map(without_controls, lines)), verbatim=True)

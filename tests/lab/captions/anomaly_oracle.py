@@ -1,0 +1,161 @@
+"""The rules for sentences about a wrong answer. They use no checker, only the events.
+
+`f` is the Facts of oracle.py. A value that is written twice may be either write, so a rule asks for one.
+"""
+
+from math import inf
+from typing import NamedTuple
+
+from kvlab.trace import events as e
+
+WRITE = r"(Ann|Ben)'s (delete|\[[^]]+\])"
+STORE = r"(?:Chapter \d+|Your file)"
+
+
+class Request(NamedTuple):
+    start: e.OpStarted
+    end: e.OpEnded | None
+
+    @property
+    def ok_ms(self):
+        return self.end.at_ms if self.end and self.end.outcome == "ok" else inf
+
+    @property
+    def client(self):
+        return self.start.client or self.start.node
+
+
+def requests(f):
+    """Return all requests for the read's key that may have had an effect, the read among them."""
+    ends = {one.op: one for one in f.later(e.OpEnded, key=f.start.key)}
+    found = [Request(one, ends.get(one.op)) for one in f.later(e.OpStarted, key=f.start.key)]
+    return [
+        one
+        for one in found
+        if one.start.at_ms <= f.end.at_ms and not (one.end and one.end.outcome == "failed")
+    ]
+
+
+def value_of(text):
+    return None if text == "delete" else text.strip("[]").replace(", ", ",").encode()
+
+
+def acknowledged(f, who, text):
+    """Return the writes of this client and value that got an ok before the read began."""
+    return [
+        one
+        for one in requests(f)
+        if one.start.kind != "get"
+        and ((one.start.client or "ann"), one.start.value) == (who.lower(), value_of(text))
+        and one.ok_ms <= f.start.at_ms
+    ]
+
+
+def lines_with(f, write, word):
+    value = f" {(write.start.value or b'').decode()} "
+    return [one for one in f.later(e.ScriptLine) if value in one.line and word in one.line]
+
+
+def has_seen(f, later, write):
+    """Return whether the client of a write had last read or written the value of another one."""
+    own = [one for one in requests(f) if one.client == later.client and one.ok_ms <= later.start.at_ms]
+    last = max((one for one in own if one != later), key=lambda one: one.ok_ms, default=None)
+    seen = () if last is None else (last.start.value, *last.end.values)
+    return write.start.value in seen and not lines_with(f, later, "blind")
+
+
+def may_replace(f, later, write):
+    if later == write or later.start.kind == "get":
+        return False
+    if f.stage.contexts and write.start.value is not None:
+        return has_seen(f, later, write)
+    return later.ok_ms > write.start.at_ms  # it's later, concurrent or unknown
+
+
+def is_missed(f, write, found):
+    """Return whether these values have neither the write, nor any that may have replaced it."""
+    rivals = [one for one in requests(f) if may_replace(f, one, write)]
+    may_be_gone = any(one.start.value is None or lines_with(f, one, "ttl=") for one in (write, *rivals))
+    if not found:
+        return not may_be_gone
+    return {one.start.value for one in (write, *rivals)}.isdisjoint(found)
+
+
+def misses(f, who, text):
+    return any(is_missed(f, write, f.end.values) for write in acknowledged(f, who, text))
+
+
+def is_lost(f, who, text):
+    stored = {value for keys in f.data.values() for value in keys.get(f.start.key, ())}
+    hinted = {
+        value
+        for hints in f.hints.values()
+        for (_, key), of in hints.items()
+        if key == f.start.key
+        for value in of
+    }
+    return misses(f, who, text) and value_of(text) not in stored | hinted
+
+
+def had_replaced(f, who, text, old):
+    earlier = [one for one in requests(f) if one.start.value == value_of(old)]
+    writes = acknowledged(f, who, text)
+    return value_of(old) in f.end.values and any(
+        one.start.at_ms < by.start.at_ms for one in earlier for by in writes
+    )
+
+
+def quorums_allow(f, r, w):
+    chosen = {f.config.w, *(one.start.needs for one in requests(f) if one.start.kind != "get")}
+    is_read_quorum = r is None or int(r) == (f.start.needs or f.config.r)
+    is_weak = int(w) < f.config.n if r is None else int(r) + int(w) <= f.config.n or int(r) == 1
+    return is_read_quorum and int(w) in chosen and is_weak
+
+
+def wipes(f):
+    empty = [
+        one
+        for one in f.ever(e.ScriptLine)
+        if one.line.startswith("restart") and ("empty" in one.line or not f.config.durable)
+    ]
+    return len(empty) + len(f.ever(e.NodeLeft, handed_over=False))
+
+
+def links(f, effect):
+    return any(getattr(one, effect) for one in f.ever(e.LinkChanged))
+
+
+FAULTS = {
+    "with slow messages": lambda f: links(f, "delay_ms") or f.ever(e.Believed),
+    "with lost messages": lambda f: links(f, "loss"),
+    "after a cut": lambda f: any(len(one.groups) > 1 for one in f.ever(e.Partitioned)),
+    "during a cut": lambda f: f.groups,
+    "after a pause": lambda f: f.ever(e.NodePaused),
+    "with a paused server": lambda f: f.in_state("paused"),
+    "with a dead server": lambda f: f.in_state("down", "starting"),
+    "after a power failure": lambda f: f.ever(e.NodeKilled, power=True),
+    "after a restart": lambda f: any(one.generation for one in f.ever(e.NodeReady)),
+    "after a server lost its data": wipes,
+    "after so much lost data": lambda f: wipes(f) > 1 or f.ever(e.Hinted, what="expired"),
+    "with a wrong clock": lambda f: any(one.skew_ms for one in f.ever(e.ClockSkewed)),
+    "after a change of servers": lambda f: any(
+        one.line[:3] in ("add", "rem") for one in f.ever(e.ScriptLine)
+    ),
+    "while its servers change": lambda f: f.ever(e.RingChanged) or f.ever(e.MembersChanged),
+}
+
+# fmt: off
+RULES = {
+    r"(?:Ann|Ben) gets an answer": lambda f: f.end.outcome == "ok",
+    rf"That misses {WRITE}, which got an ok": misses,
+    rf"{WRITE} got an ok, but is lost: no server stores it": is_lost,
+    rf"But {WRITE} had replaced (\[[^]]+\])": had_replaced,
+    r"AP allows that": lambda f: f.stage.mirrored and f.config.choice == "ap",
+    r"(?:R = (\d) with )?W = (\d) allows that": quorums_allow,
+    rf"{STORE} (?:makes no promise|may do that) ({'|'.join(FAULTS)})":
+        lambda f, fault: bool(FAULTS[fault](f)),
+    rf"{STORE} may take time to catch up": lambda f: f.stage.hints or f.stage.calls,
+    rf"{STORE} doesn't promise better": lambda f: f.stage.file,
+    rf"{STORE} broke its promise(?: of [a-z-]+)?": lambda f: f.may_break_promises,
+}
+# fmt: on

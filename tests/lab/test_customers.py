@@ -1,0 +1,136 @@
+"""Ann and Ben: who acts, at which server, with which context, and what the lab counts."""
+
+import pytest
+
+from kvlab import Cluster
+from kvlab.lab.sample_writes import next_value
+from kvlab.stages import STAGES
+from tests.lab.keyboard import open_lab
+from tests.monitor.files import READS_ONE, saved
+
+
+def values(keys):
+    return {keys.model.holdings(node).values(b"cart:42") for node in ("n2", "n3", "n4")}
+
+
+def test_keys_alone_make_two_siblings_show_them_and_resolve_them():
+    with open_lab(6) as keys:
+        assert "O opposite" in keys.press("p")
+        assert "Ann is at n2, and Ben at n3, across the cut" in keys.press("O")
+        assert "Press W twice, for W = 1." in keys.press("w")
+        keys.press("W W c g w h")
+        assert "These are siblings" in keys.press("g")
+        assert {frozenset(one) for one in values(keys)} == {frozenset((b"milk,bread", b"milk,eggs"))}
+        assert "Ben had read both siblings" in keys.press("w")
+        assert values(keys) == {(b"milk,bread,eggs",)}
+
+
+def test_ann_keeps_her_context_at_another_server_and_a_saved_script_does_too():
+    with open_lab(6) as keys:
+        keys.press("V 5 w w")
+        assert keys.lines[1:] == [
+            "put cart:42 milk,bread via n5 roaming",
+            "put cart:42 milk,bread,eggs via n5",
+        ]
+        assert values(keys) == {(b"milk,bread,eggs",)}
+    with Cluster(6) as cluster:
+        cluster.run("\n".join(keys.lines))
+        assert cluster.get("cart:42").value == "milk,bread,eggs"
+
+
+def test_a_customer_whose_server_dies_stays_on_their_side():
+    with open_lab(5) as keys:
+        keys.press("p c V 2 k 2 g")
+        assert keys.lines[-1] == "get cart:42 via n1 as ben"
+
+
+def test_a_click_chooses_the_customer_and_then_their_server():
+    with open_lab(6) as keys:
+        assert "▶ Ben" in keys.click("Ben")
+        assert "connect Ben to which node?" in keys.click("Ben")
+        assert "Ben now talks to n4." in keys.click("n4")
+        assert "w Ben writes" in keys.press("g")
+        assert keys.lines[-1] == "get cart:42 via n4 as ben"
+
+
+@pytest.mark.parametrize(
+    ("keys_pressed", "why"),
+    [
+        ("O", "the network has no two sides"),
+        ("p O O", "on opposite sides already"),
+        ("p k 1 k 2 O", "only one side"),
+    ],
+)
+def test_opposite_sides_says_why_it_cannot_work(keys_pressed, why):
+    with open_lab(5) as keys:
+        assert why in keys.press(keys_pressed)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("stage", [stage.number for stage in STAGES if stage.nodes_max > 1])
+def test_each_stage_takes_a_write_from_each_side(stage):
+    with open_lab(stage) as keys:
+        keys.press("p O w c w")
+        ann, ben = list(keys.model.operations.values())[-2:]
+        assert (ann.client, ben.client) == ("", "ben")
+        assert (ann.via in keys.model.groups[0], ben.via in keys.model.groups[1]) == (True, True)
+
+
+@pytest.mark.parametrize(
+    ("stage", "pressed", "advice"),
+    [
+        (5, "p O g", "n1 reaches too few servers. Press R twice, for R = 1."),
+        (5, "P 1 enter w", "No replica is on Ann's side. P cuts elsewhere, and h heals."),
+        (5, "k 2 k 3 k 4 w", "r restarts a server."),
+        (4, "p w", "V moves Ann to another server, and h heals the network."),
+        (2, "p w", "X starts over with AP, which takes such a write."),
+    ],
+)
+def test_a_refusal_names_the_key_that_helps(stage, pressed, advice):
+    with open_lab(stage) as keys:
+        assert advice in keys.press(pressed)
+
+
+def test_a_tour_gives_no_advice_and_keeps_no_count_while_all_is_well():
+    with open_lab(4) as keys:
+        screen = keys.press("enter enter enter enter")
+    assert "gets no ok" in screen
+    assert "restarts a server" not in screen
+    assert "refused" not in screen
+
+
+def test_the_count_compares_cp_and_ap_after_the_same_cut():
+    with open_lab(2) as keys:
+        keys.press("p O")
+        keys.wait(5000)
+        assert "1 answered · 2 refused · 0 old · 0 lost" in keys.press("w c w")
+        keys.press("X y w p O w c w h")
+        assert "3 answered (CP: 1) · 0 refused (CP: 2) · 0 old (CP: 0) · 1 lost (CP: 0)" in keys.wait(5000)
+
+
+def test_a_stale_read_of_a_chapters_file_is_marked_on_the_card(tmp_path):
+    with open_lab(saved(tmp_path, *READS_ONE)) as keys:
+        keys.type("show servers")
+        screen = keys.press("P 2 enter V 4 w V 2 g")
+        assert "your file chooses how many answers it needs" in keys.press("W")
+    assert "✗ old value" in screen
+    assert "✓ read" not in screen
+    assert "That misses Ann's [milk, bread], which got an ok. Your file broke its promise." in screen
+
+
+@pytest.mark.parametrize(
+    ("key", "known", "options", "value"),
+    [
+        (b"cart:42", [], {}, "milk"),
+        (b"cart:42", [b"\xff"], {}, "milk"),
+        (b"cart:42", [b"milk"], {"is_ben": True}, "milk,eggs"),
+        (b"cart:42", [b"milk"], {"everywhere": [b"milk,bread"]}, "milk,eggs"),
+        (b"cart:42", [b"milk,bread", b"milk,eggs"], {}, "milk,bread,eggs,butter"),
+        (b"cart:42", [b"milk,bread", b"milk,eggs"], {"merges": True}, "milk,bread,eggs"),
+        (b"cart:42", [b"milk,bread,eggs,butter"], {"merges": True}, "milk"),
+        (b"card:7", [b"$40"], {"is_ben": True}, "$20"),
+        (b"card:7", [b"0"], {}, "100"),
+    ],
+)
+def test_what_a_customer_writes_next(key, known, options, value):
+    assert next_value(key, known, **options) == value

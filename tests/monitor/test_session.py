@@ -1,0 +1,272 @@
+"""Which answers get a mark, and what the lab says about the store's promise."""
+
+import asyncio
+
+import pytest
+from msgspec.structs import replace
+
+from kvlab.design.loader import declared
+from kvlab.lab.captions.anomalies import wrong_answer
+from kvlab.lab.drivers.base import Run
+from kvlab.monitor.key_history import WRITES_MAX
+from kvlab.monitor.sentences import counts
+from kvlab.script.parse import parse_line
+from kvlab.trace import events as e
+from kvlab.world.process.supervisor import ProcessWorld
+from tests.lab.headless_lab import Reader
+from tests.lab.sample_events import config
+from tests.monitor.files import FORGETS_THE_CONTEXT, KEEPS_ONE_SIBLING, READS_ONE, saved
+
+FIRST, SECOND, THIRD = "cart:42#1", "cart:42#2", "cart:42#3"
+CUT = f"partition {FIRST} | others"
+MILK, BREAD = f"put cart:42 milk via {SECOND}", f"put cart:42 bread via {SECOND}"
+READ = f"get cart:42 via {FIRST}"
+STALE = (MILK, CUT, BREAD, READ)
+MISSES_BREAD = "Ann gets milk. That misses Ann's [bread], which got an ok."
+
+
+def played(stage, *lines, **settings):
+    """Return what the lab says against the last answer, and its count."""
+    with Reader(stage, **settings) as reader:
+        for line in lines:
+            reader.do(line)
+        model = reader.model
+        return wrong_answer(model, next(reversed(model.operations.values()))), model.tally
+
+
+def said(stage, *lines, **settings):
+    return played(stage, *lines, **settings)[0]
+
+
+@pytest.mark.parametrize(
+    ("stage", "settings", "lines", "verdict"),
+    [
+        (5, {"r": 1}, STALE, "R = 1 with W = 2 allows that."),
+        (5, {}, ("quorum r=1", *STALE), "R = 1 with W = 2 allows that."),
+        (5, {}, (MILK, CUT, f"{BREAD} w=1", f"{READ} r=1"), "R = 1 with W = 1 allows that."),
+        (4, {"w": 1}, STALE, "W = 1 allows that."),
+        (
+            2,
+            {"choice": "ap"},
+            ("put cart:42 milk", "partition n1 | n2 n3", "put cart:42 bread via n2", "get cart:42"),
+            "AP allows that.",
+        ),
+    ],
+)
+def test_an_old_value_is_marked_with_the_setting_that_allows_it(stage, settings, lines, verdict):
+    sentence, tally = played(stage, *lines, **settings)
+    assert sentence == f"{MISSES_BREAD} {verdict}"
+    assert (counts(tally), tally.broken) == ({"answered": 3, "refused": 0, "old": 1, "lost": 0}, None)
+
+
+def test_a_write_that_a_slow_clock_loses_counts_once():
+    sentence, tally = played(5, f"put cart:42 milk via {FIRST}", f"skew {SECOND} -10m", BREAD, READ, READ)
+    assert sentence == (
+        "Ann gets milk. Ann's [bread] got an ok, but is lost: no server stores it. "
+        "Chapter 5 makes no promise with a wrong clock."
+    )
+    assert (tally.old, tally.lost) == (0, 1)
+
+
+def test_a_value_that_is_written_again_can_be_lost_again():
+    assert (
+        played(5, f"put cart:42 milk via {FIRST}", f"skew {SECOND} -10m", BREAD, READ, BREAD, READ)[1].lost
+        == 2
+    )
+
+
+def test_a_write_on_the_disk_of_a_dead_server_is_not_lost():
+    lines = ("put cart:42 milk", "partition n1 | n2 n3", "put cart:42 bread", "kill n1", "get cart:42 via n2")
+    assert "That misses" in said(2, *lines, choice="ap", durable=True)
+    assert "is lost" in said(2, *lines, choice="ap")
+
+
+def test_a_write_that_is_still_in_flight_is_not_lost():
+    lines = ("put cart:42 milk", "slow n1 900ms", "put cart:42 bread", "kill n1", "get cart:42 via n2")
+    assert "That misses" in said(2, *lines, choice="ap")
+
+
+def test_the_write_that_ap_overwrites_counts_as_lost_without_a_read():
+    writes = ("put cart:42 milk via n1", "put cart:42 eggs via n3 as ben")
+    sentence, tally = played(
+        2, "partition n1 | n2 n3", *writes, "heal", "wait 5s", "get cart:42", choice="ap"
+    )
+    assert (sentence, tally.lost) == ("", 1)
+
+
+def test_a_sloppy_quorum_may_miss_a_write_during_a_cut():
+    lines = (MILK, f"partition {FIRST} cart:42#out | others", "wait 10s", BREAD, READ)
+    assert said(8, *lines) == f"{MISSES_BREAD} Chapter 8 may do that during a cut."
+
+
+def test_an_old_value_after_a_delete_names_the_delete():
+    sentence = said(5, MILK, CUT, f"del cart:42 via {SECOND} as ben", READ, r=1)
+    assert sentence.startswith("Ann gets milk. That misses Ben's delete")
+
+
+def test_a_second_lost_disk_is_beyond_each_promise():
+    wipes = [f"{verb} {node}" for verb in ("kill", "restart") for node in ("n1", "n2", "n3")]
+    assert said(9, "put cart:42 milk", *wipes, "wait 5s", "get cart:42", nodes=3).endswith(
+        "makes no promise after so much lost data."
+    )
+
+
+@pytest.mark.parametrize(
+    ("stage", "settings", "lines"),
+    [
+        (5, {"r": 1}, (MILK, CUT, f"{BREAD} w=3", READ)),
+        (5, {"r": 1}, (MILK, CUT, f"put cart:42 eggs via {FIRST}", BREAD, READ)),
+        (5, {}, (f"{MILK} ttl=1s", "wait 2s", READ)),
+        (6, {}, (MILK, f"{BREAD} as ben", READ)),
+        (6, {}, (MILK, f"{BREAD} as ben", f"del cart:42 via {SECOND}", READ)),
+        (6, {}, (MILK, BREAD, f"{MILK} as ben", BREAD, READ)),
+    ],
+    ids=["unknown", "older unknown", "expired", "siblings", "deleted sibling", "equal values"],
+)
+def test_a_right_answer_gets_no_mark(stage, settings, lines):
+    sentence, tally = played(stage, *lines, **settings)
+    assert (sentence, tally.old, tally.lost, tally.is_complete) == ("", 0, 0, True)
+
+
+def test_a_write_that_still_runs_may_be_found_or_not():
+    assert said(5, MILK, f"slow {SECOND} 900ms", f"begin {BREAD}", f"{READ} r=1") == ""
+
+
+@pytest.mark.parametrize(
+    ("stage", "settings", "lines"),
+    [
+        (
+            1,
+            {"memory_bytes": 1024},
+            ("put cart:42 milk", "load 100/s for 200ms fill=key: value=eggs", "get cart:42"),
+        ),
+        (6, {"resolve": "union"}, (MILK, f"{BREAD} as ben", READ)),
+        (
+            5,
+            {"r": 1, "timeout_ms": 20},
+            (MILK, CUT, *[f"put cart:42 v{n} via {SECOND} w=3" for n in range(WRITES_MAX + 1)], BREAD, READ),
+        ),
+        (5, {"r": 1}, (MILK, CUT, *[f"put cart:42 v{n} via {SECOND}" for n in range(WRITES_MAX)], READ)),
+    ],
+    ids=["evicted", "merged", "many unknown writes", "forgotten write"],
+)
+def test_a_read_that_cannot_be_judged_is_counted_as_such(stage, settings, lines):
+    sentence, tally = played(stage, *lines, **settings)
+    assert (sentence, tally.old, tally.lost, tally.is_complete) == ("", 0, 0, False)
+
+
+def test_a_key_with_a_long_history_is_still_judged():
+    earlier = [f"put cart:42 v{n} via {SECOND}" for n in range(2 * WRITES_MAX)]
+    assert said(5, *earlier, *STALE, r=1).startswith(MISSES_BREAD)
+
+
+def test_errors_count_as_refused_and_an_unknown_write_does_not():
+    tally = played(5, MILK, CUT, f"put cart:42 eggs via {FIRST}", READ)[1]
+    assert counts(tally) == {"answered": 1, "refused": 1, "not sure": 1, "old": 0, "lost": 0}
+
+
+# -- files ---------------------------------------------------------------------------------------
+
+
+def test_a_chapters_file_has_the_promises_of_its_task(tmp_path):
+    step, old, new = READS_ONE
+    stage = saved(tmp_path, step, old, new)
+    sentence, tally = played(stage, *STALE)
+    assert sentence == f"{MISSES_BREAD} Your file broke its promise."
+    assert tally.broken.value == b"bread"
+    assert said(stage, "skew n1 +5s", *STALE).endswith("Your file makes no promise with a wrong clock.")
+
+
+def test_any_other_file_has_the_promises_that_it_declares(tmp_path):
+    stage = saved(tmp_path, *READS_ONE, name="mine.py")
+    own = (f"put cart:42 milk via {FIRST} as ann", CUT, f"put cart:42 bread via {SECOND} as ann")
+    assert said(stage, *own, f"{READ} as ann").endswith("Your file may do that during a cut.")
+    healed = (*own, "heal", "slow cart:42#1 50ms")
+    assert said(stage, *healed, "heal", READ).endswith("Your file may take time to catch up.")
+    assert said(stage, *healed, "heal", "wait 31s", READ).endswith(
+        "Your file broke its promise of no-lost-writes."
+    )
+
+
+def test_a_file_that_promises_nothing_breaks_nothing(tmp_path):
+    saved(tmp_path, *READS_ONE, name="mine.py")
+    path = tmp_path / "mine.py"
+    path.write_text(
+        path.read_text().replace('promises = ["no-lost-writes", "read-your-writes"]', "promises = []")
+    )
+    assert said(declared(path), *STALE).endswith("Your file doesn't promise better.")
+
+
+def test_a_lost_sibling_is_found_also_if_values_repeat(tmp_path):
+    lines = ("put cart:42 milk via n1", "put cart:42 bread via n1", "put cart:42 milk via n1")
+    sentence = said(
+        saved(tmp_path, *KEEPS_ONE_SIBLING), *lines, "put cart:42 eggs via n2 as ben", "get cart:42"
+    )
+    assert sentence == (
+        "Ann gets eggs. Ann's [milk] got an ok, but is lost: no server stores it. "
+        "Your file broke its promise."
+    )
+
+
+def test_a_replaced_value_that_comes_back_is_named(tmp_path):
+    assert said(
+        saved(tmp_path, *FORGETS_THE_CONTEXT),
+        MILK,
+        f"get cart:42 via {THIRD}",
+        f"put cart:42 bread via {THIRD}",
+        READ,
+    ) in {
+        f"Ann gets {both}. But Ann's [bread] had replaced [milk]. Your file broke its promise."
+        for both in ("[milk] and [bread]", "[bread] and [milk]")
+    }
+
+
+def test_chapter_1_may_evict_a_cart_but_not_forget_one(tmp_path):
+    others = [f"put cart:{number} eggs" for number in range(3)]
+    assert said(saved(tmp_path, 1), "put cart:42 milk", *others, "get cart:42") == ""
+    lines = ("put cart:42 milk", *others[:2], "kill n1", "restart n1 empty", "get cart:42")
+    assert said(saved(tmp_path, 1), *lines).endswith("makes no promise after a server lost its data.")
+
+
+def test_a_shop_may_be_old_during_a_cut_and_a_bank_may_not(tmp_path):
+    lines = ("put cart:42 milk", "partition n1 | n2 n3", "put cart:42 bread via n2", "get cart:42")
+    assert said(saved(tmp_path, 2), *lines).endswith("Your file may do that during a cut.")
+    assert said(saved(tmp_path, 2, '["convergence"]', '["linearizable"]'), *lines).endswith(
+        "broke its promise."
+    )
+
+
+def test_chapter_8_may_only_miss_a_write_because_of_a_fault(tmp_path):
+    stage = saved(tmp_path, 8, *KEEPS_ONE_SIBLING[1:])
+    lines = ("put cart:42 milk via n1", "put cart:42 eggs via n2 as ben", "get cart:42")
+    assert said(stage, *lines).endswith("Your file broke its promise.")
+
+
+# -- real processes --------------------------------------------------------------------------------
+
+
+@pytest.mark.processes
+def test_real_nodes_get_the_mark_until_a_redis_client_writes_the_key():
+    async def play():
+        run = Run(ProcessWorld(replace(config(5, 3), r=1)))
+        written = asyncio.Event()
+        run.watchers.append(
+            lambda event: isinstance(event, e.OpEnded) and event.kind == "delete" and written.set()
+        )
+        try:
+            await run.start()
+            for line in (f"{MILK} w=3", *STALE[1:]):
+                await run.do(parse_line(line))
+            first = run.timeline.newest.tally.copy()
+            _, writer = await asyncio.open_connection("127.0.0.1", run.timeline.newest.nodes["n1"].port)
+            writer.write(b"DEL cart:42\r\n")
+            await written.wait()
+            writer.close()
+            await run.do(parse_line(READ))
+            return first, run.timeline.newest.tally
+        finally:
+            await run.world.close()
+
+    first, last = asyncio.run(play())
+    assert (first.old, first.is_complete) == (1, True)
+    assert (last.old, last.is_complete) == (1, False)
