@@ -26,21 +26,21 @@ from kvlab.lab.input_controller import Controls
 from kvlab.world.process.supervisor import ProcessWorld
 from kvlab.world.sim import SimWorld
 
-STAGE, SIZE = 4, (80, 24)
-KEYS = ("enter", "enter", "enter", "enter", "p")
-"""The first steps of the tour write, walk around the ring, kill and read. Then p cuts the network."""
-TITLE = "The lab: Ann writes milk to three of five servers. One is killed, and she still reads her milk."
+STAGE, SIZE = 8, (80, 24)
+KEYS = ("enter", "k 3", "g", "p", "O w", "c w", "h", "g")
+"""Each scene's keys: write, kill, read, cut, a write on each side of the cut, and a read after it."""
+TITLE = "The lab: Ann's milk survives a dead server. During a cut, Ann and Ben each write on their own side."
 SLIDES = {5: 3, 3: 2, 7: 2, 9: 4}
 """By chapter: how often to press Enter. The quorum is first, because the README has just shown its report."""
 SLIDES_TITLE = "The lab draws your own database: its quorums, its ring, its gossip and its repairs."
 SLIDE_S = 6
 FRAME_S = 0.1
 READ_S = 2.5
-"""Seconds to read the sentence after each key."""
+"""Seconds to read the sentence after each scene."""
 
 
 async def scenes_of(driver: Driver, keys: Sequence[str]) -> list[list[Canvas]]:
-    """Press these keys in a lab without a window. Return the frames that follow each one."""
+    """Press these keys in a lab without a window. Return the frames that follow each scene."""
     tasks = asyncio.TaskGroup()
     controls = Controls(Runner(driver), Theme(), tasks.create_task)
     runner, scenes = controls.runner, list[list[Canvas]]()
@@ -48,8 +48,9 @@ async def scenes_of(driver: Driver, keys: Sequence[str]) -> list[list[Canvas]]:
     try:
         async with tasks:
             await runner.start()
-            for key in keys:
-                controls.press(key)
+            for scene in keys:
+                for key in scene.split():
+                    controls.press(key)
                 scenes.append([])
                 quiet_s = 0.0
                 while quiet_s < READ_S:

@@ -11,7 +11,6 @@ from kvlab.lab.drawing import svg
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.readme_animation import STAGE, movie, slide
-from kvlab.trace.events import ScriptLine
 from tests.lab.pilot import sim
 
 
@@ -27,11 +26,12 @@ def test_a_cell_is_written_once_for_all_frames_in_which_it_stays() -> None:
 
 
 @pytest.mark.long
-def test_the_movie_writes_kills_reads_and_cuts_in_less_than_500_kb() -> None:
+def test_the_movie_writes_on_each_side_of_a_cut_in_less_than_500_kb() -> None:
     driver = sim(STAGE)
     made = movie(driver).encode()
-    verbs = [event.line.split()[0] for event in driver.timeline if isinstance(event, ScriptLine)]
-    assert verbs == ["cluster", "put", "show", "show", "kill", "get", "partition"]
+    *_, ann, ben, read = driver.model.operations.values()
+    assert [(op.via, op.outcome) for op in (ann, ben)] == [("n1", "ok"), ("n4", "ok")]
+    assert set(read.values) == {ann.value, ben.value}
     for drawn in (made, (Path(__file__).parents[2] / "docs/assets/images/lab.svg").read_bytes()):
         assert b"@keyframes" in drawn
         assert len(drawn) < 500_000
