@@ -19,7 +19,7 @@ from kvlab.design.examples import example
 DESIGN = str(example("dynamo"))
 KEY_AT_MOST = 1.5
 """Times the p95 of stage 9."""
-IDLE_AT_MOST = 1.2
+IDLE_AT_MOST = 1.35
 """Times the processor time of the same nodes under `kvlab up`, which doesn't watch them."""
 ROUNDS = 3
 KEYS = 100

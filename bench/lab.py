@@ -69,15 +69,24 @@ PORT = 7431
 
 
 class Terminal:
-    """A program on a terminal of 120x40. Its output is only read while this waits for something."""
+    """A program on a terminal, by default of 120x40. Its output is only read during a wait."""
 
-    def __init__(self, *arguments: str, program: tuple[str, ...] = ("-m", "kvlab")) -> None:
+    def __init__(
+        self,
+        *arguments: str,
+        program: tuple[str, ...] = ("-m", "kvlab"),
+        code: Path | None = None,
+        size: tuple[int, int] = (COLUMNS, ROWS),
+    ) -> None:
+        """`code` is a folder with another kvlab."""
         self.started = time.perf_counter()
         self.pid, self.file = pty.fork()
         if self.pid == 0:
             os.environ.update(TERM="xterm-256color", COLORTERM="truecolor", LC_ALL="C.UTF-8")
+            if code is not None:
+                os.environ.update(PYTHONPATH=str(code), PYTHONSAFEPATH="1")
             os.execv(sys.executable, [sys.executable, *program, *arguments])
-        fcntl.ioctl(self.file, termios.TIOCSWINSZ, struct.pack("HHHH", ROWS, COLUMNS, 0, 0))
+        fcntl.ioctl(self.file, termios.TIOCSWINSZ, struct.pack("HHHH", size[1], size[0], 0, 0))
         self.process = psutil.Process(self.pid)
 
     def press(self, keys: str) -> None:

@@ -1,0 +1,95 @@
+"""Measure what the lab's four panels and its check of each read cost, against the last release."""
+
+from __future__ import annotations
+
+import tempfile
+import time
+from collections.abc import Iterator
+from contextlib import closing
+from pathlib import Path
+from statistics import quantiles
+
+import click
+
+from bench.figure import Figure, Ratio, divided
+from bench.lab import AT_REST, Terminal
+from bench.simulator import RELEASE, ROOT, unpack_release
+
+LARGE = 200, 50
+KEY_AT_MOST, LOAD_AT_MOST, GROWTH_AT_MOST = 1.5, 1.1, 1.1
+ROUNDS, KEYS = 3, 60
+LOAD_RATE, WARM_UP_S, LOAD_S = 500, 3, 6
+LOADS = {
+    "stage 6": ("6", ()),
+    "stage 5, cut, R = W = 1": ("5", ("quorum r=1 w=1", "partition n1 n2 | others")),
+}
+"""In the second one, about a third of the reads get a mark."""
+MEMORY_RATE, FILL_S, MEMORY_S = 1000, 30, 30
+
+
+def measure() -> Iterator[Figure]:
+    with tempfile.TemporaryDirectory(prefix="kvlab-release-") as folder:
+        release = Path(folder)
+        if problem := unpack_release(release):
+            click.echo(f"Not measured: the lab, compared with release {RELEASE}. {problem}", err=True)
+            return
+        yield from _keys(release)
+        for name, (stage, lines) in LOADS.items():
+            ours, theirs = zip(
+                *([_share(code, stage, lines) for code in (ROOT, release)] for _ in range(ROUNDS)),
+                strict=True,
+            )
+            yield Figure(f"lab's share of a core in a load, {name}", ours, "")
+            yield Ratio(f"the same / last release, {name}", divided(ours, theirs), at_most=LOAD_AT_MOST)
+    yield from _memory()
+
+
+def _keys(release: Path) -> Iterator[Figure]:
+    ours, theirs = zip(*((_key_ms(ROOT), _key_ms(release)) for _ in range(ROUNDS)), strict=True)
+    yield Figure(f"200x50: key to whole picture, p95 of {KEYS}", ours, "ms")
+    yield Ratio("200x50: four panels / last release, p95", divided(ours, theirs), at_most=KEY_AT_MOST)
+
+
+def _key_ms(code: Path) -> float:
+    """Go from tab 2 back to the first tab. That draws all rows again, so no key needs longer."""
+    with closing(Terminal("lab", "6", "--no-animation", code=code, size=LARGE)) as lab:
+        lab.wait_for(AT_REST, lab.started)
+        lab.press("w")  # after that, a first visit has the panels too
+        if code == ROOT:
+            lab.wait_for("s06_clocks.py", lab.started)
+        lab.watch(1)
+        took = []
+        for _ in range(KEYS):
+            lab.press("2")
+            lab.last_output(lab.started)
+            pressed = time.perf_counter()
+            lab.press("1")
+            took.append(1000 * lab.last_output(pressed))
+    return quantiles(took, n=20)[-1]
+
+
+def _loaded(code: Path, stage: str, lines: tuple[str, ...], rate: int) -> Terminal:
+    lab = Terminal("lab", stage, code=code)
+    lab.wait_for(AT_REST, lab.started)
+    for line in (*lines, f"load {rate}/s for 300s"):
+        lab.press(f":{line}\r")
+        lab.watch(0.3)
+    return lab
+
+
+def _share(code: Path, stage: str, lines: tuple[str, ...]) -> float:
+    with closing(_loaded(code, stage, lines, LOAD_RATE)) as lab:
+        lab.watch(WARM_UP_S)
+        return lab.watch(LOAD_S)
+
+
+def _memory() -> Iterator[Figure]:
+    """By the first figure, the log and the histories are full."""
+    with closing(_loaded(ROOT, *LOADS["stage 5, cut, R = W = 1"], MEMORY_RATE)) as lab:
+        lab.watch(FILL_S)
+        before = lab.memory_mb()
+        lab.watch(MEMORY_S)
+        after = lab.memory_mb()
+    yield Ratio(
+        f"lab: memory growth in {MEMORY_S} s of such a load", [after / before], at_most=GROWTH_AT_MOST
+    )
