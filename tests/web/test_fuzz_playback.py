@@ -10,9 +10,11 @@ from kvlab.course.finale.final_fuzz import cluster_of
 from kvlab.design.examples import example
 from kvlab.fuzz.fault_episodes import Episode
 from kvlab.fuzz.search import search
-from kvlab.script.commands import At, Cut, Kill
+from kvlab.script.commands import At, Cut, Kill, Restart
 from kvlab.script.noderef import NodeName
-from kvlab.web.cluster.fuzz_playback import FAULTS_SHOWN, film_of
+from kvlab.script.step_result import Step
+from kvlab.web.cluster.fuzz_playback import DRAWN_FAULTS, FAULTS_SHOWN, film_of
+from kvlab.web.cluster.fuzz_sentences import sentence_of
 
 pytestmark = pytest.mark.long
 
@@ -28,15 +30,14 @@ def test_film_has_the_first_faults_in_order_and_requests_for_one_key_between_the
     first, *scenes = film["scenes"]
     assert first["to_ms"] <= scenes[0]["from_ms"]
     said = [scene["said"][0]["text"] for scene in scenes]
-    requests = [text for text in said if text.startswith(("put", "get", "del"))]
-    faults = [text.partition(":")[0] for text in said if text not in requests]
-    planned = iter(str(at.command) for at in sorted(plan.fault_lines, key=lambda at: at.ms))
+    requests = [text for text in said if text.startswith("A customer")]
+    faults = [text for text in said if text not in requests]
+    lines = [at.command for at in sorted(plan.fault_lines, key=lambda at: at.ms)]
+    planned = iter(sentence_of(Step(line, 0)) for line in lines if isinstance(line, DRAWN_FAULTS))
     assert all(fault in planned for fault in faults)
     assert 1 <= len(requests) <= len(faults) <= FAULTS_SHOWN
-    assert {text.split()[1] for text in requests} == {film["key"]}
-    kills = [
-        (text.split()[1], one) for text, one in zip(said, scenes, strict=True) if text.startswith("kill")
-    ]
+    assert all(f" {film['key']} at n" in text for text in requests)
+    kills = [(text.split()[0], one) for text, one in zip(said, scenes, strict=True) if text.endswith("dies.")]
     assert kills
     assert not any(scene["frames"][0]["servers"][node]["up"] for node, scene in kills)
 
@@ -44,8 +45,15 @@ def test_film_has_the_first_faults_in_order_and_requests_for_one_key_between_the
 def test_film_tells_and_draws_a_one_way_cut(plan):
     cut = Episode(Fault.PARTITION, (At(plan.operations[0].ms, Cut(NodeName("n2"), NodeName("n1"))),))
     _, scene, *_ = film_of(replace(plan, episodes=(cut,)))["scenes"]
-    assert scene["said"][0]["text"] == "cut from n2 to n1"
+    assert scene["said"][0]["text"] == "Messages from n2 to n1 get lost from now on."
     assert [cable["cut_from"] for cable in scene["frames"][-1]["faulty"]] == ["n2"]
+
+
+def test_film_leaves_out_a_fault_that_was_skipped(plan):
+    at_ms, node = plan.operations[0].ms, NodeName("n2")
+    faults = Episode(Fault.DEATH, (At(at_ms, Restart(node)), At(at_ms + 1, Kill(node))))
+    _, scene, *_ = film_of(replace(plan, episodes=(faults,)))["scenes"]
+    assert scene["said"][0]["text"] == "n2 dies."
 
 
 def test_run_without_a_kill_or_a_cut_or_without_requests_has_no_film(plan):

@@ -19,6 +19,7 @@ from kvlab.script.commands import Add, At, Command, Cut, Delete, Get, Heal, Kill
 from kvlab.script.parse import Line, Scenario
 from kvlab.script.step_result import Step
 from kvlab.web.cluster import simulation
+from kvlab.web.cluster.fuzz_sentences import sentence_of
 from kvlab.web.cluster.scenario_playback import ScenarioFilm, later, mark
 from kvlab.web.cluster.scene_schema import DrawnScene, Sentence
 from kvlab.web.run_scenario import play
@@ -52,8 +53,9 @@ def film_of(plan: Plan) -> dict[str, Any] | None:
         is_fault = any(command is at.command for at in faults)
         if not is_fault and not (isinstance(command, REQUESTS) and command.key == key):
             return
-        text = f"{command}: {step.outcome}" if step.outcome else str(command)
-        scene = film.opening[film.cut(mark(command), text)]
+        if step.skipped or (is_fault and step.error):
+            return
+        scene = film.opening[film.cut(mark(command), sentence_of(step))]
         if is_fault:
             scenes.append(_since(scene, scene.to_ms))
         elif awaits_a_request:

@@ -76,7 +76,7 @@ ONLY_TO_WORK = (
         "web/terminal.py",
         "web/workbench.py",
     ),
-    *("course/finale/", "web/finale.py", "web/cluster/fuzz_playback.py"),
+    *("course/finale/", "web/finale.py", "web/cluster/fuzz_playback.py", "web/cluster/fuzz_sentences.py"),
     *("web/design_checks.py", "web/interruption.py", "web/verdict_view.py"),
     *("web/debugger/", "game/own_code/check_playback.py"),
     *("course/mydb/checks/", "course/mydb/harness.py", "course/projects/run_checks.py"),
