@@ -49,6 +49,11 @@ def headline(page: Page) -> Locator:
     return page.locator(".kv-run-headline")
 
 
+def server(page: Page, name: str) -> Locator:
+    """Return a server in Run's picture."""
+    return page.locator(f".kv-live [data-node={name}]")
+
+
 def traced(page: Page) -> None:
     """Wait for a design's verdict, and then for its trace."""
     expect(page.locator(".kv-check-progress > *, .kv-pane[aria-busy]")).to_have_count(0, timeout=PATIENCE_MS)

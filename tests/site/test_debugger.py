@@ -6,7 +6,17 @@ import pytest
 from playwright.sync_api import expect
 
 from kvlab.course.mydb.task import task
-from tests.site.exercise_page import PATIENCE_MS, button, headline, marked_lines, says, traced, write, written
+from tests.site.exercise_page import (
+    PATIENCE_MS,
+    button,
+    headline,
+    marked_lines,
+    says,
+    server,
+    traced,
+    write,
+    written,
+)
 from tests.site.pages import CHECK
 from tests.site.text_size import too_small
 from tests.site.visit import visit
@@ -216,15 +226,17 @@ def test_run_takes_own_keys_kills_and_cuts_and_leads_back_to_the_failure(page):
         expect(headline(page)).to_contain_text(result, timeout=PATIENCE_MS)
 
     press("Run", "Ann wrote 'milk'")
-    press("Kill n2", "n2 is dead")
-    press("Cut n4 off", "n4 is cut off")
+    server(page, "n2").click()
+    button(page, "More actions").click()
+    page.get_by_label("Server", exact=True).select_option("n4")
+    press("Cut it off", "n4 is cut off")
     page.get_by_label("Value", exact=True).fill("<u> `a` </u>")
     press("Write", "Ann wrote '<u> `a` </u>' to cart:42 at n1, and heard unknown")
     expect(page.locator(".kv-fate", has_text="lost")).to_have_count(2)
     expect(page.locator("kv-exercise u")).to_have_count(0)
     press("Undo", "n4 is cut off")
-    page.get_by_label("at the server").select_option("n2")
-    button(page, "Read").click()
+    page.get_by_label("Ann's server").select_option("n2")
+    button(page, "Read").first.click()
     expect(page.locator(".kv-live")).to_contain_text("n2 is dead. Restart it")
     press("Back to the failure", failure)
     button(page, "Previous step").click()

@@ -3,7 +3,7 @@
 from playwright.sync_api import Page, expect
 
 from kvlab.design.examples import AFTER_CHAPTER, example
-from tests.site.exercise_page import PATIENCE_MS, button, headline, open_page, write
+from tests.site.exercise_page import PATIENCE_MS, button, open_page, write
 
 RING = example(AFTER_CHAPTER[4]).read_text(encoding="utf-8")
 MARKUP = "<img src=x>"
@@ -18,19 +18,16 @@ def test_run_opens_on_the_chapters_picture_and_shows_keys_as_text(page: Page) ->
     expect(pictures).to_contain_text("puts cart:42 on n2, n4 and n5", timeout=PATIENCE_MS)
     expect(pictures.locator(".kv-arc").first).to_be_attached()
 
+    button(page, "More actions").click()
     page.locator(".kv-live [name=key]").fill(MARKUP)
     page.locator(".kv-live [name=value]").fill(MARKUP)
     button(page, "Write").click()
     expect(pictures.locator("svg")).to_contain_text("◆ <img src=…", timeout=PATIENCE_MS)
     button(page, "Copies").click()
     expect(pictures.locator(".kv-design-value")).to_have_text([MARKUP] * 3)
-    expect(pictures.locator("img")).to_have_count(0)
+    expect(page.locator(".kv-live img")).to_have_count(0)
     button(page, "Copies").click()
     expect(pictures.locator("table")).to_have_count(0)
-
-    button(page, "Cut cable").click()
-    expect(headline(page)).to_contain_text("cut the cable between n1 and n2", timeout=PATIENCE_MS)
-    expect(button(page, "Fix cable")).to_be_visible()
 
 
 def test_pictures_of_the_shop_follow_its_slider(quiet_page: Page) -> None:

@@ -93,15 +93,11 @@ def test_failed_check_leaves_the_code_in_view(path, headline, action, text, page
 
 def test_workbench_shows_code_controls_and_picture_together(page: Page) -> None:
     on_a_laptop(page, "workbench/")
-    always = (
-        page.locator(".kv-editor"),
-        button(page, "Run"),
-        button(page, "Fuzz"),
-        page.locator(".kv-sequence"),
-    )
-    expect_on_the_first_screen(page, *always)
+    always = page.locator(".kv-editor"), button(page, "Run"), button(page, "Fuzz")
+    expect_on_the_first_screen(page, *always, page.locator(".kv-live"))
     button(page, "Run").click()
-    expect_on_the_first_screen(page, *always, button(page, "Write"), page.get_by_role("slider"))
+    expect_on_the_first_screen(page, *always, page.locator(".kv-live"), page.get_by_role("slider"))
+    expect(page.locator(".kv-sequence")).to_be_in_viewport(ratio=0.5)
     expect_to_fit_a_phone(page)
 
 

@@ -14,6 +14,7 @@ from tests.site.exercise_page import (
     headline,
     marked_lines,
     says,
+    server,
     traced,
     write,
 )
@@ -86,7 +87,7 @@ def test_page_says_how_far_it_is_and_run_works_meanwhile(page):
     button(page, "Run").click()
     page.evaluate(RELEASE)
     expect(page.locator(".kv-check-ok")).to_have_count(TOTAL, timeout=PATIENCE_MS)
-    expect(button(page, "Kill n1")).to_be_visible(timeout=PATIENCE_MS)
+    expect(server(page, "n1")).to_be_visible(timeout=PATIENCE_MS)
     assert workers_with_parts(page) == 2
 
 

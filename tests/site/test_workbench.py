@@ -9,7 +9,7 @@ from playwright.sync_api import BrowserContext, Page, expect
 
 from kvlab.design.examples import example
 from tests.site import lessons
-from tests.site.exercise_page import PATIENCE_MS, button, headline, marked_lines, write
+from tests.site.exercise_page import PATIENCE_MS, button, headline, marked_lines, server, write
 
 
 def says(page: Page, text: str) -> None:
@@ -56,12 +56,12 @@ def test_reader_edits_a_node_watches_it_and_lets_the_fuzzer_break_it(page: Page)
     open_workbench(page)
     run(page, '"n1"', '"n2"')
     stores_milk(page, "n2")
-    button(page, "Kill n2").click()
+    server(page, "n2").click()
     says(page, "n2 is dead")
     run(page, 'self.call("n1", self.read, key)', "self.read(key)", "Fuzz")
     expect(headline(page)).to_contain_text("linearizable", timeout=PATIENCE_MS)
     assert 17 in marked_lines(page)
-    expect(button(page, "Write")).to_be_hidden()
+    expect(server(page, "n2")).to_be_hidden()
 
     run(page, "return self.store.get(key)", "raise ValueError('<u>b</u>')", "Fuzz")
     expect(headline(page)).to_contain_text("<u>b</u>", timeout=PATIENCE_MS)

@@ -23,9 +23,12 @@ const BUBBLE = 70; // the room below a phone for what its owner says
 export const WIDE = 640; // the width that two phones need on both sides of the servers
 
 const icon = (item, x, y) => `<g class="kv-icon" transform="translate(${x} ${y}) scale(1.15)">${Object.hasOwn(ICONS, item) ? ICONS[item] : /^[a-z]\d+$/.test(item) ? BOX : MONEY}</g>`;
-const itemsIn = (value) => (value ? value.split(/, ?| /) : []);
+const itemsIn = (value) => value?.match(/“[^”]*”|[^, ]+/g) ?? []; // what a reader has typed is one item, in quotes
 const itemList = (value) => itemsIn(value).join(", ") || "nothing";
-const row = (item, x, y, text = item) => icon(item, x, y - 14) + `<text x="${x + 24}" y="${y}">${escapeHtml(text)}</text>`;
+const row = (item, x, y, text = item) =>
+  item.startsWith("“")
+    ? `<text x="${x - 4}" y="${y}">${escapeHtml(text)}</text>`
+    : icon(item, x, y - 14) + `<text x="${x + 24}" y="${y}">${escapeHtml(text)}</text>`;
 const icons = (items, x, y) => items.map((item, i) => icon(item, x + i * 21, y)).join("");
 
 /** Return whether a server isn't in the cluster: not yet, or no longer. */
@@ -115,6 +118,8 @@ function shelf(name, now, figure) {
   if (figure.beliefs || isAbsent(now) || (!figure.replicas.includes(name) && !now.has.length)) return [];
   if (figure.versions && now.has.length) return now.has.map((cart, i) => ({ cart: itemsIn(cart), version: now.versions[i] }));
   const carts = now.has.length ? now.has : [""];
+  const oneRow = (cart) => (itemsIn(cart).length > 1 ? { small: itemsIn(cart) } : { item: cart });
+  if (figure.compact) return carts.flatMap((cart, i) => [...(i ? [{ or: true }] : []), oneRow(cart)]);
   if (carts.flatMap(itemsIn).length > 4) return carts.map((cart) => ({ small: itemsIn(cart) })); // only the pictures fit
   const lacks = now.lacks.map((item) => ({ item, lacks: true }));
   return [...carts.flatMap((cart, i) => [...(i ? [{ or: true }] : []), ...(cart ? itemsIn(cart).map((item) => ({ item })) : [{}])]), ...lacks];
@@ -233,14 +238,14 @@ export const newsPath = (plan, way) =>
 
 /** Draw a phone at its place. */
 export function phone(owner, now, at) {
-  const { w, h, small, both } = at,
+  const { w, h, small, both, column = 66 } = at,
     edge = small ? 5 : 6,
     x = small ? 14 : 18;
   const items = itemsIn(now.items),
     soon = now.adding && !items.includes(now.adding) ? now.adding : "",
     all = [...items, ...(soon ? [soon] : [])];
   const place = (i) =>
-    !small ? [x, 72 + i * 22] : both ? [x + (i % 2) * 66, 72 + (i >> 1) * 20] : [x + (i % 2) * 76, 56 + (i >> 1) * 22];
+    !small ? [x, 72 + i * 22] : both ? [x + (i % 2) * column, 72 + (i >> 1) * 20] : [x + (i % 2) * 76, 56 + (i >> 1) * 22];
   const cells = all
     .map((item, i) => `<g class="${item === soon ? "kv-soon" : ""}">${row(item, ...place(i))}</g>`)
     .join("");

@@ -22,7 +22,7 @@ from kvlab.errors import KvlabError, Outcome, UserError
 from kvlab.explain.events.selection import Recording
 from kvlab.script.parse import parse
 from kvlab.usercode.load_file import PieceError
-from kvlab.web.debugger.live_run import Action, LiveRun, config_for
+from kvlab.web.debugger.live_run import Action, LiveRun, config_for, has_contract
 from kvlab.web.debugger.schema import RunView
 from kvlab.web.debugger.session_store import ANOTHER_WAY, open_session, session_of, view_of_replay
 
@@ -88,7 +88,7 @@ class Debugger:
         """
         done = len(actions)
         try:
-            self._run = LiveRun(config_for(_saved(file, text), chapter))
+            self._run = LiveRun(config_for(_saved(file, text), chapter), gives_verdicts=has_contract(chapter))
             for done, action in enumerate(msgspec.convert(actions, list[Action])):
                 if self._run.crash is not None:
                     return self._live_view() | {"done": done}
@@ -112,8 +112,7 @@ class Debugger:
         run = self._run
         recording, summary = run.shown()
         view = summary if recording is None else open_session(recording, summary, run.key)
-        has_crashed = run.crash is not None
-        return {"run": view, "servers": run.servers(), "has_crashed": has_crashed, "pictures": run.pictures()}
+        return {"run": view, "shop": run.shop(), "pictures": run.pictures()}
 
 
 def _without_a_violation(history: Sequence[Operation]) -> str:

@@ -1,6 +1,7 @@
 """LiveCluster: the reader's file on simulated servers that wait for their next command.
 
 Two worlds get the same commands. The plain one goes first, because only it can tell an endless loop quickly.
+Its session checks each read.
 """
 
 from __future__ import annotations
@@ -12,6 +13,7 @@ from typing import Any
 
 from kvlab.config import ClusterConfig
 from kvlab.copies import Key
+from kvlab.course.mydb.contract import contract_for
 from kvlab.errors import KvlabError, UserError
 from kvlab.explain.analysis.classify import crash_of
 from kvlab.explain.events.selection import Recording
@@ -20,15 +22,20 @@ from kvlab.explain.recording.record import Effort, Record
 from kvlab.explain.recording.relevant_steps import Focus
 from kvlab.explain.recording.steps import NodeStep, StepKind
 from kvlab.explain.violation import Crash
+from kvlab.messages import NodeId
+from kvlab.monitor.session import MonitoredSession
 from kvlab.script.commands import Command, StartCluster
 from kvlab.script.parse import Line, Scenario
 from kvlab.script.run import Report
 from kvlab.script.session import ScriptSession
 from kvlab.script.step_result import Step
+from kvlab.trace.cluster_state import Model
+from kvlab.trace.events import AnomalyFound
 from kvlab.usercode.load_file import PieceError
 from kvlab.usercode.loop_guard import Guard
 from kvlab.web.debugger.live_pictures import LivePictures
 from kvlab.web.design_pictures.schema import Pictures
+from kvlab.world.control_messages import Result
 from kvlab.world.print_capture import Prints, without_await_warnings
 from kvlab.world.sim import SimWorld
 
@@ -48,7 +55,12 @@ class LiveCluster:
         self.config = config
         self._plain = SimWorld(config)
         self._record = Record(self._plain.stage.file, math.inf, _AllRequests(), EFFORT)
-        self._sessions = [ScriptSession(self._plain), ScriptSession(RecordedWorld(config, self._record))]
+        self.model = Model(config)
+        self._plain.watch(self.model.apply)
+        self._sessions = [
+            MonitoredSession(self._plain, self.model, contract_for),
+            ScriptSession(RecordedWorld(config, self._record)),
+        ]
         self._commands: list[Command] = [StartCluster.of(config)]
         self._steps: list[Step] = []
         for session in self._sessions:
@@ -90,6 +102,21 @@ class LiveCluster:
     def last_found(self) -> tuple[bytes, ...]:
         """What the last request has read."""
         return self._sessions[0].history[-1].found
+
+    @property
+    def last_anomaly(self) -> AnomalyFound | None:
+        """What is wrong with the answer to the last request."""
+        result = self._sessions[0].last
+        operation = self.model.operations.get(result.op) if isinstance(result, Result) else None
+        return operation.anomaly if operation else None
+
+    @property
+    def members(self) -> list[NodeId]:
+        return list(self._plain.members())
+
+    @property
+    def next_name(self) -> str:
+        return self._plain.next_name()
 
     @property
     def printed(self) -> Prints:

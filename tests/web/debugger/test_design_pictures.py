@@ -111,13 +111,13 @@ def test_questions_of_the_probes_stay_out_of_the_run():
     counting += "        if self.disk['asked'] > 500:\n            raise kvlab.Failed('too often')\n"
     found = start(4, MILK, edit=(MARKED, counting))
     assert found["run"]["headline"].endswith("heard ok.")
-    assert (found["has_crashed"], found["pictures"]) == (False, None)
+    assert (found["run"]["has_failed"], found["pictures"]) == (False, None)
 
 
 def test_cut_cable_stays_cut_until_you_fix_it():
     cable = {"node": "n1", "peer": "n2"}
     found = start(2, cable | {"do": "cut_cable"}, on("n3", "cut"), on("n3", "join"), MILK)
-    assert [server["cut_cables"] for server in found["servers"]] == [["n2"], ["n1"], []]
+    assert found["shop"]["cut_cables"] == [["n1", "n2"], ["n2", "n1"]]
     assert [row[1] for row in rows(picture(found))] == ["milk", "nothing", "milk"]
     act(cable | {"do": "fix_cable"})
     assert [row[1] for row in rows(picture(act(put("eggs", key=CART))))] == ["eggs"] * 3

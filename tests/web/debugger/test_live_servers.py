@@ -26,7 +26,7 @@ def test_reader_writes_cuts_kills_and_reads_with_their_own_keys():
     assert fates(run.row("keep('größe'")) == {"n2": "lost", "n3": "arrives"}
     assert cells(run.row("keep('cart'"))["n2"] == ("cart: milk", True)
     assert copies(run.view["frame"]) == {"n1": "no copy", "n2": "no copy", "n3": "two words"}
-    assert [server["is_cut_off"] for server in found["servers"]] == [False, True, False]
+    assert found["shop"]["cut_off"] == ["n2"]
     assert act(on("n2", "join"))["run"]["headline"] == "The network has healed."
 
 
@@ -76,7 +76,7 @@ def test_run_has_a_limit(monkeypatch):
 
 def test_error_that_a_customer_hears_is_in_the_headline():
     found = start(put("milk"), edits={"self.count = self.counted()": "raise kvlab.Failed('full')"})
-    assert ("heard failed" in found["run"]["headline"], found["has_crashed"]) == (True, False)
+    assert ("heard failed" in found["run"]["headline"], found["run"]["has_failed"]) == (True, False)
 
 
 @pytest.mark.parametrize(
@@ -96,7 +96,7 @@ def test_crash_is_drawn_like_a_failed_check_and_ends_the_run(old, new, error):
     text = edited({old: new})
     found = start(put("milk"), get("n1"), text=text)
     run = Run(found["run"], text)
-    assert (found["has_crashed"], run.view["has_failed"], error in run.view["headline"]) == (True, True, True)
+    assert (found["shop"], run.view["has_failed"], error in run.view["headline"]) == (None, True, True)
     assert run.code(run.view["error_line"]) == new.splitlines()[-1].strip()
     assert run.view["error_line"] in [mark["line"] for mark in run.view["marked"]]
     assert run.view["printed"]["lines"][0]["text"] == "so far"
@@ -138,7 +138,7 @@ def test_each_print_is_shown_once_and_a_warning_is_a_note():
     ids=["plain", "names its replicas", "a chapter"],
 )
 def test_cluster_fits_the_design_or_the_exercise(text, chapter, servers):
-    assert len(start(text=text, chapter=chapter)["servers"]) == servers
+    assert len(start(text=text, chapter=chapter)["shop"]["servers"]) == servers
 
 
 def test_each_customer_has_their_own_context():

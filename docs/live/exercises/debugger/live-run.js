@@ -1,32 +1,44 @@
-// The button Run: the reader's file on live servers, with controls to write, read, kill and cut.
+// The button Run: the reader's file on live servers, which they click in the shop's picture.
 // Python carries out each action (kvlab/web/debugger/live_run.py), and the debugger shows the run so far.
 import { element } from "../../game/elements.js";
 import { DesignPictures } from "../design-pictures.js";
+import { LiveShop, offerServers } from "./live-shop.js";
 
 const FIRST_ACTION = { do: "put", client: "Ann", key: "cart:42", value: "milk", node: "n1" };
 const STOPPED = "You stopped it.";
 const STOP_AFTER_MS = 1000; // a quick action needs no button to stop it
 
-const MARKUP = `<form class="kv-live-request">
-    <select name="client" aria-label="Customer"><option>Ann</option><option>Ben</option></select>
-    <label>Key <input name="key" value="cart:42" autocomplete="off" autocapitalize="off" spellcheck="false"></label>
-    <label>Value <input name="value" value="bread" autocomplete="off" autocapitalize="off" spellcheck="false"></label>
-    <label>at <select name="node" aria-label="at the server"></select></label>
-    <button class="kv-reset" value="put">Write</button><button class="kv-reset" value="get">Read</button>
-  </form>
-  <div class="kv-live-servers" role="group" aria-label="Faults"></div>
-  <div class="kv-live-tools">
+const TYPED = `autocomplete="off" autocapitalize="off" spellcheck="false"`;
+// The tools stand above the shop, so they stay in place when it grows.
+const MARKUP = `<div class="kv-live-tools">
     <button type="button" class="kv-quiet kv-wait">Wait 2 seconds</button>
-    <span class="kv-live-cable"><button type="button" class="kv-quiet"></button><select aria-label="Cable"></select></span>
     <button type="button" class="kv-quiet kv-undo">Undo</button>
     <button type="button" class="kv-quiet kv-start-again">Start again</button>
-    <button type="button" class="kv-quiet kv-stop" hidden>Stop the servers</button>
+    <button type="button" class="kv-quiet kv-more" aria-expanded="false">More actions</button>
   </div>
+  <div class="kv-live-more" hidden>
+    <form class="kv-live-request">
+      <label>Key <input name="key" value="cart:42" ${TYPED}></label>
+      <label>Value <input name="value" value="bread" ${TYPED}></label>
+      <span><select name="client" aria-label="Customer"><option>Ann</option><option>Ben</option></select>
+        <button class="kv-reset" value="put">Write</button><button class="kv-reset" value="get">Read</button>
+        <button class="kv-reset kv-optional" value="delete">Delete</button></span>
+    </form>
+    <div class="kv-live-servers">
+      <select aria-label="Server"></select>
+      <button type="button" class="kv-reset kv-cut-off"></button>
+      <button type="button" class="kv-reset" value="wipe">Empty its disk</button>
+      <button type="button" class="kv-reset kv-optional" value="retire">Retire it</button>
+      <button type="button" class="kv-reset kv-optional" value="add">Add a server</button>
+    </div>
+  </div>
+  <p class="kv-live-said"></p>
+  <p class="kv-run-trouble" role="status"></p>
+  <div class="kv-live-tools"><button type="button" class="kv-quiet kv-stop" hidden>Stop the servers</button></div>
   <div role="status"><p class="kv-run-note kv-waiting" hidden>
     Your code is still running … <span aria-hidden="true"></span>
     <small>Is it an endless loop? A ring with many tokens is slow too: each server places 1,000 keys for its picture.</small>
-  </p></div>
-  <p class="kv-run-trouble" role="status"></p>`;
+  </p></div>`;
 
 export class LiveRun {
   element = Object.assign(element("section", "kv-live"), { innerHTML: MARKUP, ariaLabel: "Your servers" });
@@ -36,6 +48,7 @@ export class LiveRun {
   turn = 0; // counts the starts. An answer for an earlier one is dropped
   queue = Promise.resolve();
   pictures = new DesignPictures();
+  shop = new LiveShop((action) => this.act(action));
 
   /** `page` is a Layout. `file` is the name of the reader's file, and `chapter` that of its exercise, if any. */
   constructor(page, engine, { file, chapter }) {
@@ -43,7 +56,17 @@ export class LiveRun {
     const form = this.$("form");
     form.addEventListener("submit", (event) => {
       event.preventDefault();
-      this.act({ ...Object.fromEntries(new FormData(form)), do: event.submitter.value });
+      const request = Object.fromEntries(new FormData(form));
+      this.act({ ...request, node: this.shop.serverOf(request.client), do: event.submitter.value });
+    });
+    const server = this.$(".kv-live-servers select");
+    server.addEventListener("change", () => this.offerCut());
+    for (const button of this.element.querySelectorAll(".kv-live-servers button"))
+      button.addEventListener("click", ({ detail }) => {
+        if (detail <= 1) this.act({ do: button.value, node: server.value }); // a double click counts once
+      });
+    this.$(".kv-more").addEventListener("click", ({ target }) => {
+      target.ariaExpanded = !this.$(".kv-live-more").toggleAttribute("hidden");
     });
     this.$(".kv-wait").addEventListener("click", () => this.act({ do: "wait" }));
     this.$(".kv-undo").addEventListener("click", () =>
@@ -51,7 +74,7 @@ export class LiveRun {
     );
     this.$(".kv-start-again").addEventListener("click", () => this.inTurn(() => this.restart([])));
     this.$(".kv-stop").addEventListener("click", () => this.stop());
-    this.$(".kv-live-cable select").addEventListener("change", () => this.offerCable());
+    this.$(".kv-live-said").before(this.shop.element);
     this.element.append(this.pictures.element);
   }
 
@@ -170,60 +193,39 @@ export class LiveRun {
     this.page.$(".kv-room").prepend(this.element);
   }
 
-  show({ run, servers, has_crashed, pictures }) {
+  /** After a crash, there is no `shop`, and the debugger says what happened. */
+  show({ run, shop, pictures }) {
     const { page } = this;
     if (!this.isOpen) this.place();
-    const count = servers.length === 1 ? "one server" : `${servers.length} servers`;
-    if (has_crashed) page.say("This run has ended with a crash.", "failed");
-    else page.say(`Your code runs on ${count}. Try your own idea.`);
     this.element.classList.remove("kv-has-no-servers");
-    this.showServers(servers);
+    if (!shop && this.element.contains(document.activeElement)) this.$(".kv-undo").focus();
+    this.element.classList.toggle("kv-has-crashed", !shop);
+    this.$(".kv-live-said").textContent = shop ? run.headline : "";
+    if (shop) this.showShop(shop);
+    else page.say("This run has ended with a crash.", "failed");
     this.pictures.show(pictures);
     page.showRun(run, this.text);
   }
 
-  /** The buttons stay, and only their words change. So the focus stays too. */
-  showServers(servers) {
-    const [select, place] = [this.$("[name=node]"), this.$(".kv-live-servers")];
-    if (select.length !== servers.length) {
-      select.replaceChildren(...servers.map(({ node }) => new Option(node)));
-      const pair = () => element("div", "", element("button"), servers.length > 1 && element("button"));
-      place.replaceChildren(...servers.map(pair));
-      const cables = servers.flatMap(({ node }, at) =>
-        servers.slice(at + 1).map((to) => `${node}–${to.node}`),
-      );
-      this.$(".kv-live-cable select").replaceChildren(...cables.map((ends) => new Option(ends)));
-      this.$(".kv-live-cable").hidden = !cables.length;
+  showShop(shop) {
+    const names = Object.keys(shop.servers);
+    if (names.length === 1) this.page.say("Your code runs on one server. Click it.");
+    else this.page.say(`Your code runs on ${names.length} servers. Click one, or a cable.`);
+    this.shop.show(shop);
+    offerServers(this.$(".kv-live-servers select"), names, names[0]);
+    for (const button of this.element.querySelectorAll(".kv-optional")) {
+      const isOffered = shop.optional_actions.includes(button.value);
+      if (!isOffered && button === document.activeElement) this.$(".kv-more").focus();
+      button.hidden = !isOffered;
     }
-    this.servers = servers;
-    if (servers.length > 1) this.offerCable();
-    for (const [at, { node, is_dead, is_cut_off }] of servers.entries()) {
-      const [life, cable] = place.children[at].children;
-      this.offer(life, is_dead ? `Restart ${node}` : `Kill ${node}`, {
-        do: is_dead ? "restart" : "kill",
-        node,
-      });
-      if (cable)
-        this.offer(cable, is_cut_off ? `Rejoin ${node}` : `Cut ${node} off`, {
-          do: is_cut_off ? "join" : "cut",
-          node,
-        });
-    }
+    this.$(".kv-cut-off").hidden = names.length === 1;
+    this.cutOff = shop.cut_off;
+    this.offerCut();
   }
 
-  offerCable() {
-    const [node, peer] = this.$(".kv-live-cable select").value.split("–");
-    const isCut = this.servers.find((one) => one.node === node).cut_cables.includes(peer);
-    const action = { do: isCut ? "fix_cable" : "cut_cable", node, peer };
-    this.offer(this.$(".kv-live-cable button"), isCut ? "Fix cable" : "Cut cable", action);
-  }
-
-  offer(button, textContent, action) {
-    // The second click of a double click would undo the first.
-    Object.assign(button, {
-      type: "button",
-      textContent,
-      onclick: ({ detail }) => detail > 1 || this.act(action),
-    });
+  offerCut() {
+    const isCutOff = this.cutOff.includes(this.$(".kv-live-servers select").value);
+    const [value, textContent] = isCutOff ? ["join", "Rejoin it"] : ["cut", "Cut it off"];
+    Object.assign(this.$(".kv-cut-off"), { value, textContent });
   }
 }

@@ -80,7 +80,7 @@ ONLY_TO_WORK = (
     *("web/design_checks.py", "web/interruption.py", "web/verdict_view.py"),
     *("web/debugger/", "game/own_code/check_playback.py"),
     *("course/mydb/checks/", "course/mydb/harness.py", "course/projects/run_checks.py"),
-    *("course/mydb/checkpoints.py", "course/mydb/milestones.py"),
+    *("course/mydb/checkpoints.py", "course/mydb/contract.py", "course/mydb/milestones.py"),
     *("course/as_test.py", "course/compare.py", "course/measuring.py", "course/predict.py"),
     *("course/progress/", "course/verdict_json.py", "course/workspace.py", "world/blocking.py"),
     *("course/curriculum.py", "course/workspace_zip.py", "course/mydb/starting_file.py"),

@@ -1,0 +1,59 @@
+"""In Run, readers click the shop's cluster."""
+
+import re
+
+from playwright.sync_api import Page, expect
+
+from kvlab.design.examples import example
+from tests.site.exercise_page import PATIENCE_MS, button, open_page, server, write
+
+
+def run(page: Page, path: str, text: str) -> None:
+    open_page(page, path)
+    write(page, text)
+    button(page, "Run").click()
+    tells(page, "Ann wrote 'milk'")
+
+
+def tells(page: Page, text: str) -> None:
+    expect(page.locator(".kv-live-said")).to_contain_text(text, timeout=PATIENCE_MS)
+
+
+def test_keyboard_cuts_and_kills_and_a_phone_marks_an_old_value(page: Page) -> None:
+    text = example("one_server").read_text(encoding="utf-8")
+    run(page, "workbench/", text.replace('self.call("n1", self.read, key)', "self.read(key)"))
+    page.locator("[data-cable='n1,n2']").press("ArrowRight")
+    page.keyboard.press("Enter")
+    tells(page, "cut the cable between n1 and n3")
+    page.keyboard.press("Enter")
+    tells(page, "fixed the cable between n1 and n3")
+    server(page, "n2").press("Space")
+    expect(server(page, "n2")).to_have_accessible_name(re.compile("n2, dead"))
+    expect(server(page, "n2")).to_be_focused()
+
+    page.get_by_role("group", name="Ben's phone").get_by_role("button", name="Read").click()
+    tells(page, "Ben read nothing from cart:42 at n3. That misses Ann's 'milk'")
+    expect(page.locator(".kv-status").last).to_have_text("✗ old value")
+    button(page, "Add bread").click()
+    expect(server(page, "n1")).to_have_accessible_name(re.compile("stores milk, bread"))
+    button(page, "More actions").click()
+    expect(page.locator(".kv-live-more button:visible")).to_have_text(
+        ["Write", "Read", "Cut it off", "Empty its disk"]
+    )
+
+
+def test_finale_has_its_three_days(page: Page) -> None:
+    run(page, "exercises/?chapter=mydb-grows", example("dynamo").read_text(encoding="utf-8"))
+    button(page, "More actions").click()
+    button(page, "Empty its disk").click()
+    tells(page, "n1 has restarted with an empty disk")
+    button(page, "Add a server").dblclick()
+    button(page, "Delete").click()
+    tells(page, "Ann asked to delete cart:42 at n1, and heard ok")
+    expect(page.locator(".kv-live .kv-server")).to_have_count(6)
+    page.get_by_label("Ben's server").select_option("n6")
+    button(page, "Undo").dblclick()
+    expect(page.get_by_label("Ben's server")).to_have_value("n5", timeout=PATIENCE_MS)
+    button(page, "Retire it").click()
+    tells(page, "without n1")
+    expect(page.get_by_label("Ann's server")).to_have_value("n2")

@@ -1,0 +1,123 @@
+"""Run's picture of the shop: what it shows, its marks, and the finale's three days."""
+
+import pytest
+
+from kvlab.course.mydb.task import task
+from kvlab.design.examples import example
+from kvlab.web.debugger import live_run
+from tests.web.debugger.runs import act, ask, edited, get, on, put
+
+DYNAMO = example("dynamo").read_text(encoding="utf-8")
+RING = task(4).solution_file.read_text(encoding="utf-8")
+ADD, DELETE = {"do": "add"}, {"do": "delete", "node": "n1", "key": "cart"}
+STALE = put("milk"), on("n2", "cut"), put("eggs"), get("n2")
+MISSES = "Ben read 'milk' from cart at n2. That misses Ann's 'eggs', which got an ok."
+
+
+def start(*done, text=None, chapter=None):
+    file = f"{chapter or 'mine'}.py".replace("-", "_")
+    return ask("start", file=file, text=text or edited({}), actions=done, chapter=chapter)
+
+
+def stored(found):
+    return {name: server["has"] for name, server in found["shop"]["servers"].items()}
+
+
+def screen(found, owner):
+    phone = found["shop"]["phones"][owner]
+    return phone["items"], phone["status"]
+
+
+def test_shop_shows_the_last_key_on_each_server_and_phone():
+    found = start(put("eggs", key="other"), put("milk bread"), on("n3", "kill"))
+    assert stored(found) == {"n1": [], "n2": ["milk bread"], "n3": ["milk bread"]}
+    assert [server["up"] for server in found["shop"]["servers"].values()] == [True, True, False]
+    assert (screen(found, "Ann"), screen(found, "Ben")) == (("milk bread", "✓ saved"), ("", ""))
+    found = act(get("n2", "other"))
+    assert (screen(found, "Ann"), screen(found, "Ben")) == (("eggs", "✓ saved"), ("eggs", "✓ read"))
+
+
+@pytest.mark.parametrize(
+    ("value", "drawn", "label", "next_value"),
+    [
+        ("milk", "milk", "Add bread", "milk bread"),
+        ("eggs butter bread milk", "eggs butter bread milk", "New cart", "milk"),
+        ("milk milk", "“milk mi…”", "New cart", "milk"),
+        ("tea, ”x”", '“tea, "x"”', "New cart", "milk"),
+        ("", "“”", "New cart", "milk"),
+    ],
+)
+def test_only_a_cart_is_drawn_as_products_and_can_grow(value, drawn, label, next_value):
+    found = start(put(value))
+    assert (stored(found)["n2"], screen(found, "Ann")[0]) == ([drawn], drawn)
+    assert found["shop"]["offers"]["Ann"] == {"label": label, "value": next_value}
+
+
+@pytest.mark.parametrize(("error", "status"), [("Failed", "✗ refused"), ("Unknown", "? not sure")])
+def test_phone_keeps_its_cart_if_a_write_gets_no_ok(error, status):
+    text = edited({"self.count = self.counted()": f"if value == 'eggs': raise kvlab.{error}('no')"})
+    assert screen(start(put("milk"), put("eggs"), text=text), "Ann") == ("milk", status)
+
+
+def test_old_value_is_marked_named_and_counted():
+    found = start(*STALE)
+    assert found["run"]["headline"] == f"{MISSES} Your file broke its promise of linearizable."
+    assert screen(found, "Ben") == ("milk", "✗ old value")
+    assert found["shop"]["tally"] == "3 answered · 0 refused · 1 old · 0 lost"
+    assert screen(act(get("n3")), "Ben") == ("eggs", "✓ read")
+
+
+def test_project_names_the_customer_but_gives_no_verdict():
+    assert start(*STALE, chapter="stale-cache")["run"]["headline"] == MISSES
+
+
+def test_value_that_no_customer_wrote_is_not_checked():
+    text = edited({"found = None": "return 'tea'"})
+    assert start(put("milk"), get("n2"), text=text)["shop"]["tally"].endswith("some reads not checked")
+
+
+def test_empty_disk_loses_a_write_and_the_chapter_allows_that():
+    text = task(1).solution_file.read_text(encoding="utf-8")
+    found = start(put("milk"), on("n1", "wipe"), get("n1"), text=text, chapter="mydb-1")
+    assert (stored(found), screen(found, "Ben")) == ({"n1": []}, ("", "✗ lost write"))
+    assert found["run"]["headline"].endswith("Your file makes no promise after a server lost its data.")
+
+
+def test_dead_server_restarts_with_an_empty_disk():
+    found = start(put("milk"), on("n2", "kill"), on("n2", "wipe"))
+    assert (found["shop"]["servers"]["n2"]["up"], stored(found)["n2"]) == (True, [])
+
+
+@pytest.mark.parametrize("action", [ADD, DELETE, on("n1", "retire")])
+def test_day_that_the_file_cannot_have_is_not_offered_and_not_replayed(action):
+    found = start(put("milk"), action)
+    assert (found["shop"]["optional_actions"], "Ann wrote" in found["run"]["headline"]) == ([], True)
+    assert "refusal" in act(action)
+
+
+@pytest.mark.long
+def test_dynamo_deletes_a_cart():
+    found = start(put("milk"), DELETE, text=DYNAMO, chapter="mydb-grows")
+    assert found["shop"]["optional_actions"] == ["delete", "add", "retire"]
+    assert (screen(found, "Ann"), any(stored(found).values())) == (("", "✓ deleted"), False)
+
+
+@pytest.mark.long
+def test_servers_join_up_to_a_limit_and_leave_with_their_cut_cables(monkeypatch):
+    monkeypatch.setattr(live_run, "NODES_MAX", 6)
+    found = start(on("n1", "cut_cable") | {"peer": "n2"}, ADD, text=RING)
+    assert found["run"]["headline"] == "kvlab stopped all servers, and started them with n6."
+    assert found["shop"]["optional_actions"] == ["retire"]
+    found = act(on("n2", "retire"))
+    assert (list(stored(found)), found["shop"]["cut_cables"]) == (["n1", "n3", "n4", "n5", "n6"], [])
+    act(on("n6", "cut"))
+    assert "Rejoin n6 first" in act(ADD)["refusal"]
+
+
+@pytest.mark.long
+def test_server_with_the_only_copy_stays():
+    text = task(3).solution_file.read_text(encoding="utf-8")
+    (owner,) = (name for name, has in stored(start(put("milk"), text=text)).items() if has)
+    found = act(on(owner, "retire"))
+    assert found["run"]["headline"].startswith(f"That didn't work: {owner} is the only running server")
+    assert stored(found)[owner] == ["milk"]
