@@ -121,3 +121,19 @@ def test_server_with_the_only_copy_stays():
     found = act(on(owner, "retire"))
     assert found["run"]["headline"].startswith(f"That didn't work: {owner} is the only running server")
     assert stored(found)[owner] == ["milk"]
+
+
+def test_cable_is_cut_and_fixed():
+    cable = {"node": "n1", "peer": "n2"}
+    found = start(cable | {"do": "cut_cable"})
+    assert found["run"]["headline"] == "You have cut the cable between n1 and n2."
+    assert found["shop"]["cut_cables"] == [["n1", "n2"], ["n2", "n1"]]
+    assert stored(act(put("milk")))["n2"] == []
+    assert act(cable | {"do": "fix_cable"})["shop"]["cut_cables"] == []
+    assert stored(act(put("eggs")))["n2"] == ["eggs"]
+
+
+def test_pictures_begin_with_the_usual_cart():
+    found = start()
+    assert found["shop"]["key"] == "cart:42"
+    assert found["pictures"]["all"][0]["tables"][0]["caption"] == "cart:42 in each store"
