@@ -10,12 +10,13 @@ from math import inf
 
 from msgspec.structs import replace
 
+from kvlab.check.durability import is_stale
 from kvlab.check.history import Operation, Verdict, known_to
 from kvlab.check.sessions import read_your_writes
 from kvlab.config import ClusterConfig
 from kvlab.copies import Key
 from kvlab.errors import NodeDown, Outcome
-from kvlab.facts.stale_replicas import copies_of
+from kvlab.facts.stale_replicas import copies_of, values_on
 from kvlab.messages import NodeId, OpId
 from kvlab.monitor import fault_log
 from kvlab.monitor.anomalies import Anomaly, anomaly_of, missed_write
@@ -192,8 +193,8 @@ class MonitoredSession(ScriptSession):
         names = [LINEAR, SIBLINGS]
         if not self._contract.has_sessions or read_your_writes([*writes, read]).verdict is Verdict.ILLEGAL:
             names.append(OWN)
-        without_contexts = [replace(write, replaces=None) for write in known_to(read, writes)]
-        if missed_write(read, without_contexts) is not None:
+        may_be_a_sibling = self.world.stage.contexts  # no-lost-writes asks for only one of them
+        if not may_be_a_sibling or is_stale(read, writes):
             names.append(LOST)
         if anomaly.write.kind == "delete":
             names.append(BACK)
@@ -204,6 +205,8 @@ class MonitoredSession(ScriptSession):
     ) -> bool:
         """Return whether a read of all servers, dead or alive, would miss this write too."""
         model, missed = self._model, write.operation
+        if any(missed.value in values_on(model, node, read.key) for node in model.nodes):
+            return False  # the usual case, and the quickest to tell
         copies = copies_of(model, read.key).stored
         is_reported = not self._is_real or missed.end_ms + LATE_EVENTS_MS < read.end_ms
         is_delayed = any(link.loss < 1 for link in model.links.values()) or self._faults.holds_messages
