@@ -57,7 +57,7 @@ def test_every_stage_has_a_demo_of_its_own() -> None:
     ("stage", "seen"),
     [
         (5, "n2 **butter** · n3 **milk** · n4 **butter**"),  # in the order of the picture, not of the ring
-        (5, "answered the read: no replica is in both"),
+        (5, "allows that: no replica is in both"),
         (10, "n1 (1 in pencil) **100** · n2 **30** · n3 (leader) **30**"),
     ],
 )

@@ -1,5 +1,6 @@
 """A lecturer leaves the script: the lab speaks instead of it, and all that it says is true."""
 
+import re
 import string
 from random import Random
 
@@ -57,10 +58,15 @@ def test_the_steps_have_titles_and_no_answers():
 
 def test_no_arrow_leaves_a_dead_server():
     with open_demo(7) as keys:
-        keys.type("show gossip of n1")
-        keys.press("k 5")
-        for _ in range(10):
-            assert "from n5" not in keys.wait(400) or "◀" not in keys.screen
+        sender = senders_of_arrows(keys.press("right right right right"))[0]
+        keys.press(f"k {sender}")
+        assert sender not in senders_of_arrows(keys.wait(4000))
+
+
+def senders_of_arrows(screen):
+    """Return the numbers of the servers from whose card an arrow leaves. n3 is the one in question."""
+    edges = re.findall(r"[╰└][─╌┬▲]{18}[╯┘]", screen)
+    return [number for number, edge in zip((1, 2, 4, 5), edges, strict=True) if "┬" in edge]
 
 
 def test_two_siblings_in_large_letters_stand_apart():
