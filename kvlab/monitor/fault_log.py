@@ -47,13 +47,14 @@ class FaultLog:
         """Whether a command may still keep messages back."""
         self._durable = durable
 
-    def note_command(self, command: commands.Command, at_ms: float) -> None:
+    def note_command(self, command: commands.Command, at_ms: float, *, had_data: bool = True) -> None:
+        """`had_data` is about the node that a `restart` has started."""
         self._add(at_ms, *_OF_COMMANDS.get(type(command), ()))
         self.holds_messages |= isinstance(command, commands.Hold | commands.Inbox)
         if isinstance(command, commands.Restart):
             if command.backup:
                 self._lose_a_disk(at_ms, Fault.BACKUP)
-            elif command.empty or not self._durable:
+            elif had_data and (command.empty or not self._durable):
                 self._lose_a_disk(at_ms, Fault.AMNESIA)
             else:
                 self._add(at_ms, Fault.RESTART)

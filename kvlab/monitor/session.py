@@ -55,6 +55,7 @@ class MonitoredSession(ScriptSession):
         self._faults = fault_log.FaultLog(durable=world.config.durable)
         self._is_real = world.kind == "process"
         self._sent: Counter[tuple[Key, bool, bytes | None]] = Counter()  # but not yet reported by their node
+        self._involved: set[NodeId] = set()  # they have stored something, or taken part in a request
         self._shared_keys: set[Key] = set()  # a Redis client has written them
         self._has_gaps = self._had_data = self._is_incomplete = False
         world.watch(self._watch, traffic=False)
@@ -66,8 +67,14 @@ class MonitoredSession(ScriptSession):
     # -- the history -------------------------------------------------------------------------------
 
     async def _do(self, command: Command, at_ms: float, line: int) -> Step:
+        was_up = set(self.world.up())
         step = await super()._do(command, at_ms, line)
-        self._faults.note_command(command, self.world.at_ms())
+        stage = self.world.stage
+        # Without a ring, each node may have something that it must remember, such as its vote.
+        had_data = not (stage.ring or stage.places) or bool((self._involved - was_up) & set(self.world.up()))
+        self._faults.note_command(
+            command, self.world.at_ms(), had_data=had_data or self._had_data or self._has_gaps
+        )
         return step
 
     async def run(
@@ -115,7 +122,10 @@ class MonitoredSession(ScriptSession):
 
     def _watch(self, event: e.AnyEvent) -> None:
         """Follow the faults, and notice what Redis clients or an earlier run have done."""
+        if type(event) in (e.Stored, e.Hinted, e.Saved) or (type(event) is e.Delivered and event.op):
+            self._involved.add(event.node)
         if type(event) is e.OpStarted:
+            self._involved.add(event.node)
             is_read = event.kind == "get"
             if self._is_real and not self._is_ours((event.key, is_read, event.value)):
                 if is_read:

@@ -177,6 +177,13 @@ def test_a_chapters_file_has_the_promises_of_its_task(tmp_path):
     assert said(stage, "skew n1 +5s", *STALE).endswith("Your file makes no promise with a wrong clock.")
 
 
+def test_only_a_wiped_server_that_took_part_excuses_a_file(tmp_path):
+    stage, wipe = saved(tmp_path, *READS_ONE), ("kill cart:42#out", "restart cart:42#out empty")
+    assert said(stage, MILK, *wipe, *STALE[1:]).endswith("broke its promise.")
+    took_part = ("put cart:42 milk via cart:42#out", *wipe, *STALE[1:])
+    assert said(stage, *took_part).endswith("after a server lost its data.")
+
+
 def test_any_other_file_has_the_promises_that_it_declares(tmp_path):
     stage = saved(tmp_path, *READS_ONE, name="mine.py")
     own = (f"put cart:42 milk via {FIRST} as ann", CUT, f"put cart:42 bread via {SECOND} as ann")
