@@ -451,7 +451,7 @@ class Controls:
         """Take the step that the caption offers."""
         if do := self.view(captioned=True).caption.do:
             self.act(do)
-        else:
+        elif not self.touring.waiting:  # that says it already, and a notice would hide the step's result
             self.say("There is no next step now. ? shows the keys.")
 
     def _take_step(self) -> None:

@@ -64,7 +64,7 @@ class CommandLine(Input):
         self.placeholder = (
             EXAMPLE if prompt is None else f"{prompt.suggestion}   (Enter takes that, Esc: none)"
         )
-        self.styles.margin = (0, 0, 1, 0 if prompt is None else cell_len(prompt.prompt) + 1)
+        self.styles.margin = (0, 0, 1, 0 if prompt is None else cell_len(prompt.prompt) + 2)
         self.cursor_position = len(text)
         self._at = len(self._typed)
         self.display, self.opened_at = True, Message().time

@@ -20,6 +20,7 @@ def test_keys_alone_make_two_siblings_show_them_and_resolve_them():
         assert "Press W twice, for W = 1." in keys.press("w")
         keys.press("W W c g w h")
         assert "These are siblings" in keys.press("g")
+        assert "w merges them" in keys.screen
         assert {frozenset(one) for one in values(keys)} == {frozenset((b"milk,bread", b"milk,eggs"))}
         assert "Ben had read both siblings" in keys.press("w")
         assert values(keys) == {(b"milk,bread,eggs",)}

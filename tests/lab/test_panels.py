@@ -48,6 +48,7 @@ def test_all_panels_follow_the_chosen_request():
             False,
         )
         assert "put cart:42 = milk N=3" in keys.press("left_square_bracket")
+        assert "you are looking at the past" in keys.press("o")
         assert "no earlier request" in keys.press("left_square_bracket")
         assert "put cart:42 = milk,bread" in keys.press("right_square_bracket")
         assert "get cart:42" in keys.press("right_square_bracket")

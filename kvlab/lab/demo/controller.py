@@ -221,6 +221,7 @@ def narration_of(presenter: Presenter) -> Narration:
         question=shown.question,
         answer=shown.answer if presenter.phase == "done" else "",
         busy=presenter.phase == "doing",
+        is_running=presenter.phase == "doing",
         failed=(failure.expected, failure.found) if failure is not None else None,
         again=presenter.restarting,
         why_not_next=presenter.why_not_next(),

@@ -36,6 +36,7 @@ from kvlab.lab.picture.shapes import (
     write,
 )
 from kvlab.messages import NodeId
+from kvlab.trace.events import Sent
 
 LABEL_COLUMNS, COLUMN_MIN, COLUMN_MAX = (18, 24), 7, 24
 LABEL_ROWS = 3
@@ -199,6 +200,8 @@ def _cell(row: Row, node: NodeId, width: int) -> Iterator[Line]:
 
 def _not_asked(side: Side, group: Group, node: NodeId, width: int) -> Line:
     """A design's server needs no call to use its own copy."""
+    if node != group.by and any(isinstance(one, Sent) and one.to == node for one in group.op.events):
+        return [Span(first_that_fits(width, "got another call", "other call", "?"))]
     if node != group.by:
         return [Span(first_that_fits(width, "not asked", "-"))]
     if group.stored_itself:

@@ -1,4 +1,4 @@
-"""Say which key helps a customer whose request was refused."""
+"""Say which key helps a customer after a refusal, or with siblings."""
 
 from __future__ import annotations
 
@@ -14,18 +14,20 @@ TIMES = {1: "", 2: " twice"}
 
 
 def advice_after(view: View, op: TracedOperation | None) -> str:
-    """Return one line, or "" unless a cut or a missing server can be why this request got no ok."""
+    """Return one line after siblings, or an error that a cut or a missing server explains. Else ""."""
     model = view.model
+    if op is not None and len(op.values) > 1 and op.anomaly is None and client(op) == view.customers.active:
+        return "w merges them, and writes the result."
     if op is None or op.outcome in ("", "ok") or op.error == "ValueDiffers":
         return ""
-    members = [node.node for node in view.nodes]
+    replicas = replicas_of(model, op.key)
+    members = replicas or [node.node for node in view.nodes]
     reached = [node for node in running(model) if node in side_of(model, op.via)]
     if op.via not in reached or set(members) <= set(reached):
         return ""
     if view.stage.mirrored:
         can_switch = model.config.choice == "cp" and not view.is_fixed
         return "X starts over with AP, which takes such a write." if can_switch else _end_the_fault(view)
-    replicas = replicas_of(model, op.key)
     stand_in = view.stage.hints and model.config.hints
     count = len([node for node in reached if node in replicas or stand_in])
     if view.stage.quorum and (advice := _smaller_quorum(view, op, count)):

@@ -71,7 +71,8 @@ class Narration(msgspec.Struct, frozen=True, kw_only=True):
     texts: tuple[str, ...] = ()
     question: str = ""
     answer: str = ""  # "" until the class may see it
-    busy: bool = False  # its lines are running
+    busy: bool = False  # its lines are running, or their film is
+    is_running: bool = False  # its lines are
     failed: tuple[str, str] | None = None  # what the step expected, and what it found
     again: str = ""  # why a new cluster repeats the steps before this one, if one does
     why_not_next: str = ""

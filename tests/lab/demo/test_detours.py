@@ -48,6 +48,16 @@ def test_a_step_starts_over_if_ben_has_seen_more_than_it_says():
         assert "Both. Ben hadn't seen the milk." in keys.press("c g right right")
 
 
+def test_the_customers_keys_wait_for_a_step_that_runs():
+    with open_demo(2) as keys:
+        keys.press("right right")
+        screen = keys.do(lambda: (keys.controls.press("right"), keys.controls.press("w", "w")))
+        assert (
+            "w (write) doesn't work now: this step is still running" in keys.controls.runner.notices.kept[0]
+        )
+    assert "This step failed" not in screen
+
+
 def test_the_steps_have_titles_and_no_answers():
     with open_demo(2) as keys:
         screen = keys.press("j")
