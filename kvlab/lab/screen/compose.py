@@ -7,6 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from rich.cells import cell_len
+
 from kvlab.lab import diagrams
 from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.format_values import fit, wrapped
@@ -110,13 +112,13 @@ def _page(canvas: Canvas, page: Page) -> None:
     half_full = False
     for paragraph in page.paragraphs:
         narrow = page.short and len(paragraph) < half - 1
-        if page.verbatim:
+        if page.verbatim and cell_len(paragraph) <= width - 2:
             lines.append((Span(paragraph, TEXT),))
         elif narrow and half_full:
             lines[-1] = (Span(lines[-1][0].text.ljust(half - 1), TEXT), Span(paragraph, TEXT))
         else:
             lines += [(Span(line, TEXT),) for line in wrapped(paragraph, width - 2)]
-            lines += [] if page.short else [()]
+            lines += [] if page.short or page.verbatim else [()]
         half_full = narrow and not half_full
     column(canvas.part(0, 1), lines)
     canvas.put(1, 0, fit(page.title, width - len(close) - 3), ACCENT, bold=True)
