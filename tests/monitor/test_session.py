@@ -155,6 +155,21 @@ def test_a_read_that_cannot_be_judged_is_counted_as_such(stage, settings, lines)
     assert (sentence, tally.old, tally.lost, tally.is_complete) == ("", 0, 0, False)
 
 
+def test_after_lost_events_no_read_is_judged():
+    with Reader(5, r=1) as reader:
+        reader.run.world.tell(e.EventsLost(0.0, "n1", 1))
+        for line in STALE:
+            reader.do(line)
+    assert (reader.model.tally.old, reader.model.tally.is_complete) == (0, False)
+
+
+def test_only_a_command_that_is_a_fault_excuses_a_file(tmp_path):
+    stage = saved(tmp_path, *KEEPS_ONE_SIBLING)
+    lines = ("put cart:42 milk via n1", "put cart:42 eggs via n2 as ben", "get cart:42")
+    assert said(stage, "add n6", *lines).endswith("makes no promise after a change of servers.")
+    assert said(saved(tmp_path, 8, *KEEPS_ONE_SIBLING[1:]), "heal", *lines).endswith("broke its promise.")
+
+
 def test_a_key_with_a_long_history_is_still_judged():
     earlier = [f"put cart:42 v{n} via {SECOND}" for n in range(2 * WRITES_MAX)]
     assert said(5, *earlier, *STALE, r=1).startswith(MISSES_BREAD)
