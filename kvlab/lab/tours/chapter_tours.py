@@ -119,7 +119,7 @@ CHAPTER_TOURS = {
         step("Restart it, and kill the second. What does Ann read?",
             f"restart {FIRST}", f"kill {SECOND}", READ, claims=(
                 Claim("a quick read", "works_with_a_dead_replica", ends("get", "ok", at_once=True)),
-                Claim("the newest cart", "reads_the_newest", misses_no_write))),
+                Claim("no old cart", "reads_the_newest", misses_no_write))),
         step("Look at the servers. What does the first replica have now?", SERVERS,
             claims=(Claim("read repair", "repairs_on_a_read", first_replica_has_the_answer),)),
         TourStep("Cut the first replica off. Can Ben add eggs there?",
@@ -184,7 +184,7 @@ CHAPTER_TOURS = {
             claims=(Claim("filling a new disk", "fills_a_new_disk", on_first_replica(b"milk,bread")),)),
         step("Ann adds eggs through it. What is in her cart then?",
             f"put cart:42 milk,bread,eggs via {FIRST}", READ,
-            claims=(Claim("a write through it", "writes_through_a_new_disk", misses_no_write),)),
+            claims=(Claim("a write through it", "writes_through_a_new_disk", finds(ALL_THREE)),)),
         TourStep(f"Ann deletes her cart. Is it still gone after {NOTICE_S} s?",
             ("del cart:42", NOTICE, "get cart:42"), setup=("get cart:42",),
             claims=(Claim("a delete", "keeps_a_cart_deleted", finds()),)),

@@ -58,8 +58,8 @@ class Stepper(ABC):
         """Take this step, and tell the tour how it went. Returns whether it's done."""
         try:
             mismatch = await self._run(offer)
-            for claim in offer.claims if mismatch is None else ():
-                tour.results[claim] = await self._lasting(partial(_unless_held, claim)) is None
+            if mismatch is None:
+                await self._judge_claims(tour, offer)
         except Interrupted:
             return False
         if mismatch is None:
@@ -67,6 +67,13 @@ class Stepper(ABC):
         else:
             tour.stop(mismatch, self.driver.model)
         return mismatch is None
+
+    async def _judge_claims(self, tour: Tour, offer: Offer) -> None:
+        """A model that has lost events can't show that a claim has held, so the tour leaves it out."""
+        for claim in offer.claims:
+            mismatch = await self._lasting(partial(_unless_held, claim))
+            if not self.driver.model.lost:
+                tour.results[claim] = mismatch is None
 
     async def _run(self, offer: Offer) -> Mismatch | None:
         for line in offer.setup:
