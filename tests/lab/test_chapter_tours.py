@@ -106,7 +106,7 @@ def test_a_stopped_tour_names_the_server_and_the_check(saved):
         (1, ("LIMIT = 3", "LIMIT = 4"), "the limit, evicting the oldest"),
         (4, ("need=N", "need=2"), "no ok with two copies"),
         (5, ("N, R, W = 3, 2, 2", "N, R, W = 3, 2, 1"), "no ok alone"),
-        (5, ("N, R, W = 3, 2, 2", "N, R, W = 3, 3, 2"), "a quick read, read repair"),
+        (5, ("N, R, W = 3, 2, 2", "N, R, W = 3, 3, 2"), "a quick read"),
         (6, KEEPS_ONE_SIBLING[1:], "both siblings"),
         (6, FORGETS_THE_CONTEXT[1:], "replacing her own cart, both siblings, the merge"),
     ],
@@ -115,6 +115,12 @@ def test_a_wrong_file_ends_its_tour_with_what_broke(saved, step, edit, broke):
     assert f"Broke: {broke}. This tour is over. To see why, run:" in printed(
         saved(step, edit=edit), presses=8
     )
+
+
+def test_a_read_of_an_old_cart_shows_nothing_about_read_repair(saved):
+    edit = "self.disk[key] = max(self.disk.get(key, NEVER), version)", "self.disk.setdefault(key, version)"
+    text = printed(saved(5, edit=edit), presses=8)
+    assert "a quick read, no ok alone. Broke: the newest cart." in text
 
 
 def test_each_check_that_a_tour_names_is_one_of_its_task():

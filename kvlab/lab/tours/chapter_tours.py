@@ -119,9 +119,10 @@ CHAPTER_TOURS = {
         step("Restart it, and kill the second. What does Ann read?",
             f"restart {FIRST}", f"kill {SECOND}", READ, claims=(
                 Claim("a quick read", "works_with_a_dead_replica", ends("get", "ok", at_once=True)),
-                Claim("no old cart", "reads_the_newest", misses_no_write))),
+                Claim("the newest cart", "reads_the_newest", misses_no_write, applies=ends("get", "ok")))),
         step("Look at the servers. What does the first replica have now?", SERVERS,
-            claims=(Claim("read repair", "repairs_on_a_read", first_replica_has_the_answer),)),
+            claims=(Claim("read repair", "repairs_on_a_read", first_replica_has_the_answer,
+                applies=finds(b"milk,bread")),)),
         TourStep("Cut the first replica off. Can Ben add eggs there?",
             (CUT_OFF, f"put cart:42 milk,bread,eggs via {FIRST} as ben"), setup=("show quorum",),
             claims=(Claim("no ok alone", "confirms_two_copies", ends("put", *NO_OK)),)),

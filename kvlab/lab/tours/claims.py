@@ -21,6 +21,7 @@ class Claim(NamedTuple):
     name: str  # a few words, for a list
     check: str  # of the task. It shows why the claim doesn't hold
     holds: Test
+    applies: Test = lambda _: True  # if not, the step shows nothing about it
 
 
 def summary(results: Mapping[Claim, bool]) -> str:

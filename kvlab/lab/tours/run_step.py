@@ -72,7 +72,7 @@ class Stepper(ABC):
         """A model that has lost events can't show that a claim has held, so the tour leaves it out."""
         for claim in offer.claims:
             mismatch = await self._lasting(partial(_unless_held, claim))
-            if not self.driver.model.lost:
+            if claim.applies(self.driver.model) and not self.driver.model.lost:
                 tour.results[claim] = mismatch is None
 
     async def _run(self, offer: Offer) -> Mismatch | None:
