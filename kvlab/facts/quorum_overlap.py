@@ -50,6 +50,7 @@ class Group(msgspec.Struct, frozen=True):
     by: NodeId = NodeId("")  # the server that asks
     method: str = ""
     asked: tuple[NodeId, ...] = ()
+    passed_on_by: tuple[NodeId, ...] = ()  # in a chain, these ask too, and get some of the answers
     raised: tuple[NodeId, ...] = ()
     shown: dict[NodeId, str] = {}  # each result that has counted, as Python
 

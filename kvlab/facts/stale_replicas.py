@@ -159,8 +159,10 @@ def _stands_in(model: Model, one: StoredCopy, of: KeyCopies) -> bool:
     """A request has given the node a copy, it has the last write, and a replica is down or lacks that.
 
     So an old hint that was never handed back doesn't count. Nor does the copy of a former replica.
+    During a cut, each side has a last write of its own.
     """
-    requests = [op for op in model.operations.values() if op.key == of.key]
+    side = model.side_of(one.node)
+    requests = [op for op in model.operations.values() if op.key == of.key and op.via in side]
     changes = [(op, event) for op in requests for event in op.events if isinstance(event, Stored | Removed)]
     last = next((op.value for op, _ in reversed(changes) if op.kind != "get"), None)
     was_asked = any(

@@ -220,6 +220,10 @@ class Model:
         complete = node.state != "starting" and node.keys + node.tombstones <= max(len(items), len(copies))
         return Holdings(items, copies, self.kept_hints.get(name, {}), node.keys, complete)
 
+    def side_of(self, node: NodeId) -> list[NodeId]:
+        """Return the servers on this one's side of a cut, dead or alive. Without a cut, that's all."""
+        return [*next((group for group in self.groups if node in group), self.nodes)]
+
     def client_of(self, op: OpId, client: str) -> str:
         """Return who has asked. With `chance=named`, an operation's name stands in for its client's."""
         return client or (op if self.config.chance == "named" and "." not in op else "")

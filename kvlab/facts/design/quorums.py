@@ -7,6 +7,7 @@ that of its first method, and a write's that of its last one. Each fact names th
 from __future__ import annotations
 
 from collections.abc import Iterable
+from itertools import pairwise
 
 import msgspec
 
@@ -35,12 +36,9 @@ def group_of(op: TracedOperation) -> Group:
     """Return which answers have counted so far. A call of several servers comes before a call of one."""
     rounds = _rounds(op)
     groups = [one for one in rounds if len(one.asked) > 1] or rounds or [Round(op.via, "", None)]
-    chosen = groups[0 if op.kind == "get" else -1]
-    answers = [
-        one
-        for one in op.probed
-        if isinstance(one, e.Answered) and one.node == chosen.by and one.call in chosen.calls
-    ]
+    chain = _chain_of(groups[0 if op.kind == "get" else -1], rounds)
+    chosen, calls = chain[0], {(link.by, call) for link in chain for call in link.calls}
+    answers = [one for one in op.probed if isinstance(one, e.Answered) and (one.node, one.call) in calls]
     counted = {one.peer: one for one in answers if one.how == "counted" and _is_in_time(one, op)}
     late = {one.peer: one for one in answers if one.how != "raised" and one.peer not in counted}
     return Group(
@@ -51,16 +49,17 @@ def group_of(op: TracedOperation) -> Group:
         {},
         by=chosen.by,
         method=chosen.method,
-        asked=tuple(chosen.asked),
+        asked=tuple(dict.fromkeys(node for link in chain for node in link.asked)),
+        passed_on_by=tuple(link.by for link in chain[1:]),
         raised=tuple(one.peer for one in answers if one.how == "raised"),
         shown={node: one.shown for node, one in counted.items()},
     )
 
 
 def count_of(op: TracedOperation) -> Count | None:
-    """Count the answers that the request has waited for. None: a plain call or none, which needs no count."""
+    """Count the answers that the request has waited for. None: no server has several to count."""
     group = group_of(op)
-    if len(group.asked) < 2 and not group.needs:
+    if group.passed_on_by or (len(group.asked) < 2 and not group.needs):
         return None
     return Count(group.by, group.counted, len(group.asked), group.needs, "answered")
 
@@ -115,6 +114,13 @@ def _rounds(op: TracedOperation) -> list[Round]:
         rounds[name].asked |= dict.fromkeys(call.nodes)
         rounds[name].calls.add(call.call)
     return [*rounds.values()]
+
+
+def _chain_of(chosen: Round, rounds: list[Round]) -> list[Round]:
+    """If the servers pass its call on from one to the next, return all their rounds. Else only this one."""
+    chain = [one for one in rounds if one.method == chosen.method]
+    is_passed_on = all(later.by in earlier.asked for earlier, later in pairwise(chain))
+    return chain if chain and is_passed_on and not any(one.need for one in chain) else [chosen]
 
 
 def _is_in_time(event: e.Asked | e.Answered, op: TracedOperation) -> bool:

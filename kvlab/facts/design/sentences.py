@@ -49,7 +49,8 @@ def of_answers(group: Group) -> str:
     if not group.asked:
         return f"{group.by} waited for no call."
     needed = f" ({group.needs} needed)" if group.needs else ""
-    return f"{len(group.counted)} of {len(group.asked)} answered `{group.method}`{needed}."
+    chain = f", which {names(group.passed_on_by)} passed on" if group.passed_on_by else ""
+    return f"{len(group.counted)} of {len(group.asked)} answered `{group.method}`{needed}{chain}."
 
 
 def of_overlap(overlap: Overlap) -> str:

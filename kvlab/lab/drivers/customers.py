@@ -18,11 +18,6 @@ ANN, BEN = "Ann", "Ben"
 IN_A_SCRIPT = {ANN: "", BEN: "ben"}
 
 
-def side_of(model: Model, node: NodeId) -> list[NodeId]:
-    """Return the servers on this one's side of a cut, dead or alive. Without a cut, that's all."""
-    return [*next((group for group in model.groups if node in group), model.nodes)]
-
-
 def running(model: Model) -> list[NodeId]:
     return [name for name, node in model.nodes.items() if node.state == "up"]
 
@@ -59,12 +54,12 @@ class Customers:
         name = name or self.active
         up = running(model) if name == ANN else running(model)[::-1]
         last = self._servers.get(IN_A_SCRIPT[name])
-        near = [] if last is None else [last, *(node for node in up if node in side_of(model, last))]
+        near = [] if last is None else [last, *(node for node in up if node in model.side_of(last))]
         return next((node for node in (*near, *up) if node in up), None)
 
     def are_apart(self, model: Model) -> bool:
         ann = self.server(model, ANN)
-        return ann is not None and self.server(model, BEN) not in side_of(model, ann)
+        return ann is not None and self.server(model, BEN) not in model.side_of(ann)
 
     def opposite_servers(self, model: Model, key: Key) -> dict[str, NodeId]:
         """Return a server for Ann on the first side of a cut, and one for Ben on the last. {}: there's none.
@@ -106,7 +101,7 @@ class Customers:
         With contexts, they know what they have seen. Otherwise, it's what the servers on their side have.
         """
         stored, via, client = copies_of(model, key).stored, self.server(model), self._client
-        side = [] if via is None else side_of(model, via)
+        side = [] if via is None else model.side_of(via)
         known = [value for copy in stored if copy.node in side for value in copy.values]
         everywhere = [value for copy in stored for value in copy.values]
         has_contexts = client is not None and client.world.stage.contexts

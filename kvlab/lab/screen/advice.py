@@ -6,7 +6,7 @@ from kvlab.facts.quorum_overlap import quorums_of
 from kvlab.facts.stale_replicas import replicas_of
 from kvlab.lab.actions import one_more
 from kvlab.lab.captions.words import client
-from kvlab.lab.drivers.customers import running, side_of
+from kvlab.lab.drivers.customers import running
 from kvlab.lab.tabs.view_model import View
 from kvlab.trace.operation import TracedOperation
 
@@ -22,7 +22,7 @@ def advice_after(view: View, op: TracedOperation | None) -> str:
         return ""
     replicas = replicas_of(model, op.key)
     members = replicas or [node.node for node in view.nodes]
-    reached = [node for node in running(model) if node in side_of(model, op.via)]
+    reached = [node for node in running(model) if node in model.side_of(op.via)]
     if op.via not in reached or set(members) <= set(reached):
         return ""
     if view.stage.mirrored:

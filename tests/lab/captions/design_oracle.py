@@ -191,14 +191,19 @@ def are_no_replicas(f, nodes):
 
 
 def stand_in(f, nodes):
-    """Each was asked although it's no replica, and has the last write. A replica is dead or lacks that."""
-    writes = [x for x in f.ever(e.OpStarted, key=f.key) if x.kind != "get"]
+    return are_no_replicas(f, nodes) and all(stands_in(f, node) for node in named(nodes))
+
+
+def stands_in(f, node):
+    """It was asked, and has the last write of its side. A replica is dead or lacks that."""
+    side = next((group for group in f.groups if node in group), f.state)
+    writes = [x for x in f.ever(e.OpStarted, key=f.key) if x.kind != "get" and x.node in side]
     newest = [x.value for x in writes if oracle.having(f.ops[x.op], e.Stored | e.Removed, {})][-1]
     replicas = set().union(*f.placements(f.key))
     return (
-        are_no_replicas(f, nodes)
-        and all((node, f.key) in f.stood_in and newest in f.has(node, f.key) for node in named(nodes))
-        and any(f.state[node] == "down" or newest not in f.has(node, f.key) for node in replicas)
+        (node, f.key) in f.stood_in
+        and newest in f.has(node, f.key)
+        and any(f.state[one] == "down" or newest not in f.has(one, f.key) for one in replicas)
     )
 
 

@@ -127,6 +127,26 @@ def test_the_servers_picture_counts_the_answers(shown):
     assert "✓ ✓ ○  2 of 3 answered  (2 needed)" in shown(5, MILK)[0]
 
 
+def test_a_write_along_a_chain_counts_each_link(shown):
+    edits = {
+        "await self.each(self.replicas(key), self.keep, key, value, need=N)": (
+            "await self.pass_on(key, value, self.replicas(key))"
+        ),
+        "    async def get(": (
+            "    async def pass_on(self, key, value, chain):\n"
+            "        if self.me in self.replicas(key):\n"
+            "            self.store[key] = value\n"
+            "        if chain:\n"
+            "            await self.call(chain[0], self.pass_on, key, value, chain[1:])\n\n"
+            "    async def get("
+        ),
+    }
+    picture, _ = shown(4, MILK, "show quorum", edits=edits)
+    assert "Write: 3 of 3 answered `pass_on`, which n2 and n4 passed on." in picture
+    assert picture.count("✓ answered") == 3
+    assert "answered" not in shown(4, MILK, edits=edits)[0]
+
+
 def test_a_read_meets_the_write(shown):
     picture, said = shown(5, *APART)
     assert said == "Ann gets milk. The write counted n2 and n4. The read counted n4 and n5. n4 is in both."
@@ -230,6 +250,12 @@ def test_an_old_hint_or_a_former_replica_is_no_stand_in(shown):
     assert said.endswith("have bread. n1 and n3 have copies, but are not replicas.")
     picture, _ = shown(7, *(f"put cart:{i} milk" for i in (0, 42)), "add n6", "get cart:0")
     assert ("no replica" in picture, "stand-in" in picture) == (True, False)
+
+
+def test_each_side_of_a_cut_has_its_stand_in(shown):
+    cut = "partition n1 n2 | others", "wait 3s"
+    _, said = shown(8, *cut, f"{MILK} via n1", "put cart:42 eggs via n4 as ben")
+    assert said.endswith("n1 and n3 stand in for replicas.")
 
 
 def test_the_table_of_replicas_also_has_a_stand_ins_copy(shown):
