@@ -247,6 +247,16 @@ def test_picture_of_the_page_has_siblings_and_none_of_our_clocks():
     assert "clocks" not in last
 
 
+def test_step_of_mydb_is_never_said_to_be_fuzzed(mine, monkeypatch):
+    async def test(pilot, app):
+        await until(pilot, app, lambda: app.controls.view().design is not None, "the file's watcher")
+        await shows(pilot, app, "cart:42")
+        assert "fuzzing" not in text(app)
+
+    monkeypatch.setattr(background_fuzz, "in_a_process", lambda _: asyncio.Event().wait())
+    lab(test, SimDriver(SimWorld(default_config(declared(mine.rename(mine.with_name("mydb_4.py")))))))
+
+
 def test_step_of_mydb_is_not_judged_by_the_promises_in_its_class(mine):
     (found,) = background_fuzz.searching(mine.rename(mine.with_name("mydb_6.py")))
     assert found == background_fuzz.FuzzResult("skipped", "")

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 
 from kvlab import stages
 from kvlab.config_check import checked
+from kvlab.course.mydb.step_files import mydb_file
 from kvlab.design.loader import declared
 from kvlab.errors import UserError
 from kvlab.lab.actions import DESIGNING
@@ -39,6 +40,7 @@ class FileWatcher:
         self._controls, self._runner, self._show_board = controls, controls.runner, show_board
         self.path = Path(stages.find(controls.driver.config.stage).file)
         self.finding: FuzzResult | None = None  # None: the fuzzer still runs
+        self._until_found = "skipped" if mydb_file(self.path) else ""  # a chapter's file is only loaded
         self._loaded = self._saved = file_state(self.path)  # what your cluster runs, and the last save
         self._found_at = -1  # how many lines had begun then
         self._watched = self._busy = False
@@ -107,7 +109,9 @@ class FileWatcher:
     def _changed(self, view: View) -> View:
         found = self.finding
         design = Design(
-            found.kind if found else "", self._saved != self._loaded, bool(found and found.scenario)
+            found.kind if found else self._until_found,
+            self._saved != self._loaded,
+            bool(found and found.scenario),
         )
         keys: tuple[str, ...] = ()
         if design.has_a_run:
