@@ -135,3 +135,10 @@ def test_a_stale_read_of_a_chapters_file_is_marked_on_the_card(tmp_path):
 )
 def test_what_a_customer_writes_next(key, known, options, value):
     assert next_value(key, known, **options) == value
+
+
+@pytest.mark.parametrize(("stage", "rows"), [(2, (True, False)), (4, (False, False)), (5, (False, True))])
+def test_the_first_page_of_help_has_the_chapters_own_keys(stage, rows):
+    with open_lab(stage) as keys:
+        screen = keys.press("question_mark")
+        assert ("X Start over" in screen, "W R Change" in screen) == rows

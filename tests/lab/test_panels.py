@@ -97,6 +97,16 @@ def test_the_palette_finds_an_action_by_what_it_does_and_shows_its_key():
     lab(test, sim(5))
 
 
+def test_the_palette_begins_with_actions_that_work_now():
+    async def test(pilot, app):
+        await shows(pilot, app, "(1 of")
+        listed = {one.title: one.discover for one in app.get_system_commands(app.screen)}
+        by_key = {title.rpartition(" ")[2]: is_listed for title, is_listed in listed.items()}
+        assert (by_key["(W)"], by_key["(X)"], by_key["(h)"]) == (True, False, False)
+
+    lab(test, sim(5))
+
+
 def test_the_cursor_keys_work_in_a_prompt():
     async def test(pilot, app):
         await shows(pilot, app, "(1 of")

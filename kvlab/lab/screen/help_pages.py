@@ -21,6 +21,8 @@ TABS = ("2 to 7", "Look inside: messages, data, the code that runs.")
 AGAIN = ("A", "Play the last request again, slowly.")
 MORE_FAULTS = ("P C D", "Choose a cut's sides. Cut one way. Wipe a disk.")
 CUSTOMERS = ("c V O", "Ann or Ben. Their server. Opposite sides of a cut.")
+QUORUMS = ("W R", "Change how many replicas a write needs, or a read.")
+CHOICE = ("X", "Start over with the other choice: CP, or AP.")
 PALETTE = ("^p", "Find any action by its name.")
 IN_A_DEMO = (
     ("w g", "Write, or read. K and G take any key."),
@@ -82,6 +84,7 @@ def _first(canvas: Canvas, view: View) -> None:
     also = IN_A_DEMO if view.narration else IN_A_REPLAY if view.moment.kind == "replay" else IN_THE_LAB
     also = also if view.design is None else WITH_A_DESIGN
     also = (RESIZE, *also) if view.design is not None and view.stage.resizes else also
+    also = (*_of_the_stage(view), *also)
     spare = canvas.height - 1 - len(rows) - len(also)
     top, gap = int(spare > 1), int(spare > 0)
     also = also[: canvas.height - 1 - len(rows)]  # the next page has all keys
@@ -93,6 +96,12 @@ def _first(canvas: Canvas, view: View) -> None:
     for y, (key, text) in enumerate(also, start=top + len(rows) + gap):
         canvas.put(left, y, f"{key:>6}", ACCENT, bold=True)
         canvas.put(left + 8, y, text)
+
+
+def _of_the_stage(view: View) -> list[tuple[str, str]]:
+    """Return the keys that change what this chapter is about."""
+    rows = {"write_quorum": QUORUMS, "other_choice": CHOICE}
+    return [row for name, row in rows.items() if not actions.find(name).refusal(view)]
 
 
 def _explained(action: actions.Action, view: View) -> str:
