@@ -31,7 +31,7 @@ from kvlab.script.step_result import StepFailure
 Phase: TypeAlias = Literal["asked", "doing", "failed", "done"]
 """asked: the class is voting. doing: lines are due. failed: one of them failed. done: you can go on."""
 
-REPEATS = "A new cluster repeats the steps before this one."
+REPEATS = "A new cluster repeats the steps so far."
 FIXED = "a demo needs the settings of its script. To try others, use kvlab lab"
 
 CHECKS = (Expect, WaitUntil, Check)
