@@ -51,27 +51,27 @@ class Situation(msgspec.Struct, frozen=True, kw_only=True):
     """The guarantees that forbid this anomaly, at once or after the recovery."""
 
 
-class Verdict(NamedTuple):
+class Ruling(NamedTuple):
     excuse: Excuse
     detail: str = ""
 
 
-def verdict_of(contract: Contract, situation: Situation) -> Verdict:
+def verdict_of(contract: Contract, situation: Situation) -> Ruling:
     """Return the promise that is broken, or else the most telling reason why none is."""
     promises = [StagePromise(0, *msgspec.structs.astuple(one)) for one in contract.promises]
     promises = [one for one in promises if one.guarantee in situation.breaks and one.under is not None]
     at_once = [one for one in promises if one.guarantee in (OWN, LINEAR)]
     in_force = [one for one in promises if one.made(situation.config) and not _uncovered(one, situation)]
     if broken := [one for one in in_force if one in at_once or situation.is_settled]:
-        return Verdict("", broken[0].guarantee if contract.has_sessions else "")
+        return Ruling("", broken[0].guarantee if contract.has_sessions else "")
     by_settings = _by_settings(at_once or promises, situation.config)
     if by_settings and not situation.is_lost:
         return by_settings
     if in_force:
-        return Verdict("ongoing", situation.ongoing) if situation.ongoing else Verdict("recovery")
+        return Ruling("ongoing", situation.ongoing) if situation.ongoing else Ruling("recovery")
     if fault := next(filter(None, (_uncovered(one, situation) for one in promises)), ""):
-        return Verdict("fault", fault)
-    return by_settings or _by_settings(promises, situation.config) or Verdict("no promise")
+        return Ruling("fault", fault)
+    return by_settings or _by_settings(promises, situation.config) or Ruling("no promise")
 
 
 def _uncovered(promise: StagePromise, situation: Situation) -> str:
@@ -89,16 +89,16 @@ def _uncovered(promise: StagePromise, situation: Situation) -> str:
     return next((fault for fault in reversed(situation.faults) if not covers(fault)), "")
 
 
-def _by_settings(promises: Sequence[StagePromise], config: ClusterConfig) -> Verdict | None:
+def _by_settings(promises: Sequence[StagePromise], config: ClusterConfig) -> Ruling | None:
     """Name the settings that keep the cluster from making any of these promises."""
     if not promises or any(promise.made(config) for promise in promises):
         return None
     need, r, w = promises[0].unmet(config)[0], config.r or config.majority, config.w or config.majority
     match need:
         case "choice=cp":
-            return Verdict("settings", "AP")
+            return Ruling("settings", "AP")
         case "r+w>n" | "r>1 or w<n":
-            return Verdict("settings", f"R = {r} with W = {w}")
+            return Ruling("settings", f"R = {r} with W = {w}")
         case "w=n" | "w>1":
-            return Verdict("settings", f"W = {w}")
-    return Verdict("needs", need)
+            return Ruling("settings", f"W = {w}")
+    return Ruling("needs", need)

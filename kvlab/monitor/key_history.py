@@ -59,5 +59,10 @@ class KeyHistory:
     def writes(self) -> list[Operation]:
         return [*(write.operation for write in self.acknowledged), *self.unknown]
 
+    def writes_since(self, found: tuple[bytes, ...]) -> list[Operation]:
+        """Leave out the writes that ended before all of these values. Without siblings, they don't matter."""
+        places = (place for place, write in enumerate(self.acknowledged) if write.operation.value in found)
+        return [*(write.operation for write in self.acknowledged[next(places, 0) :]), *self.unknown]
+
     def details_of(self, write: Operation) -> AcknowledgedWrite:
         return next(one for one in self.acknowledged if one.operation is write)

@@ -20,7 +20,7 @@ from kvlab.facts.stale_replicas import copies_of, values_on
 from kvlab.messages import NodeId, OpId
 from kvlab.monitor import fault_log
 from kvlab.monitor.anomalies import Anomaly, anomaly_of, missed_write
-from kvlab.monitor.contract import Contract, Situation, declared_contract, verdict_of
+from kvlab.monitor.contract import Contract, Ruling, Situation, declared_contract, verdict_of
 from kvlab.monitor.key_history import AcknowledgedWrite, KeyHistory
 from kvlab.promises import BACK, LINEAR, LOST, OWN, SIBLINGS
 from kvlab.script.client import NOTHING, SeenValues
@@ -36,6 +36,8 @@ LATE_EVENTS_MS = 200.0
 """Time until a real node has reported what it stores."""
 TIMESTAMP_MS = 1.0
 """Writes that begin this close to each other may get the same timestamp. Then either may win."""
+INVOLVING = frozenset((e.OpStarted, e.Stored, e.Hinted, e.Saved))
+WATCHED = INVOLVING | fault_log.EVENTS | {e.Delivered, e.EventsLost, e.Removed, e.NodeReady}
 
 
 class MonitoredSession(ScriptSession):
@@ -57,6 +59,7 @@ class MonitoredSession(ScriptSession):
         self._sent: Counter[tuple[Key, bool, bytes | None]] = Counter()  # but not yet reported by their node
         self._involved: set[NodeId] = set()  # they have stored something, or taken part in a request
         self._shared_keys: set[Key] = set()  # a Redis client has written them
+        self._last_verdict: tuple[Situation, Ruling] | None = None
         self._has_gaps = self._had_data = self._is_incomplete = False
         world.watch(self._watch, traffic=False)
 
@@ -122,10 +125,11 @@ class MonitoredSession(ScriptSession):
 
     def _watch(self, event: e.AnyEvent) -> None:
         """Follow the faults, and notice what Redis clients or an earlier run have done."""
-        if type(event) in (e.Stored, e.Hinted, e.Saved) or (type(event) is e.Delivered and event.op):
+        if type(event) not in WATCHED:
+            return
+        if type(event) in INVOLVING or (type(event) is e.Delivered and event.op):
             self._involved.add(event.node)
         if type(event) is e.OpStarted:
-            self._involved.add(event.node)
             is_read = event.kind == "get"
             if self._is_real and not self._is_ours((event.key, is_read, event.value)):
                 if is_read:
@@ -145,7 +149,7 @@ class MonitoredSession(ScriptSession):
         history, config = self._keys[read.key], self.world.config
         running = (one for one in self._running if one.command.key == read.key)
         writes = [
-            *history.writes(),
+            *(history.writes() if self.world.stage.contexts else history.writes_since(read.found)),
             *(one for one in (self._recorded(one, None) for one in running) if one.is_write),
         ]
         is_foreign = read.key in self._shared_keys or not _explain(writes, read)
@@ -193,9 +197,15 @@ class MonitoredSession(ScriptSession):
                 now_ms, NodeId(read.via), op, read.key,
                 missed.value and missed.value[: e.PREVIEW], missed.session.partition(" as ")[2],
                 anomaly.revived and anomaly.revived[: e.PREVIEW], is_lost,
-                *verdict_of(self._contract, situation),
+                *self._verdict(situation),
             )
         )  # fmt: skip
+
+    def _verdict(self, situation: Situation) -> Ruling:
+        """Under a load, most anomalies have the situation of the one before."""
+        if self._last_verdict is None or self._last_verdict[0] != situation:
+            self._last_verdict = situation, verdict_of(self._contract, situation)
+        return self._last_verdict[1]
 
     def _guarantees_against(
         self, anomaly: Anomaly, read: Operation, writes: list[Operation]
