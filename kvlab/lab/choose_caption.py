@@ -52,7 +52,7 @@ def _of_offer(offer: Offer, said: str, has_checked: bool) -> Caption:
             str(offer.stopped), "The tour stops here. Check your code.", f"check_piece {offer.check}"
         )
     if not offer.over:
-        said = str(offer.stopped or said)
+        said = offer.ending or str(offer.stopped or said)
         return Caption(said, offer.text, "tour", f"{offer.number} of {offer.of}" if offer.number else "")
     if offer.next_stage is None:
         return Caption(offer.ending or said, ends_tour=True)

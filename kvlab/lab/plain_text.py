@@ -130,7 +130,7 @@ class Plain:
             await self._settle()
             offer = tour.offer(self.driver.model)
         if offer.stopped is not None:
-            self.print(f"{offer.stopped}\nSo the tour stops here.")
+            self.print(f"{offer.stopped}\nSo the tour stops here.\n{offer.ending}".rstrip())
             if offer.check is not None:
                 self.print(f"To find the mistake, run: {check_command(self.driver.config, offer.check)}")
             self._name_check(offer)

@@ -24,10 +24,12 @@ class Claim(NamedTuple):
     applies: Test = lambda _: True  # if not, the step shows nothing about it
 
 
-def summary(results: Mapping[Claim, bool]) -> str:
-    """Return two lines: what has held, and what hasn't."""
+def summary(results: Mapping[Claim, bool], *, stopped_at: int | None = None) -> str:
+    """Return two lines: what has held, and what hasn't. `stopped_at`: the step that has stopped the tour."""
     held = [claim.name for claim, has_held in results.items() if has_held]
     failed = [claim.name for claim, has_held in results.items() if not has_held]
+    if stopped_at is not None:
+        failed.insert(0, f"step {stopped_at}" if stopped_at else "the first write")
     if not failed:
         return f"{_listed('Held', held)}\nNothing broke on this one day. The checks try much more."
     return f"{_listed('Held', held)}\n{_listed('Broke', failed)}"

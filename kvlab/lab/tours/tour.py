@@ -190,7 +190,15 @@ class Tour:
         alone = Counter(_without(log, ("cluster",))) <= ours
         check = _suspect(model) if alone else None
         task_check = self._steps[progress.number].check if self.plan.has_checks else None
-        return replace(again, stopped=mismatch, check=check, task_check=task_check, replaces_yours=not alone)
+        ending = claims.summary(self.results, stopped_at=progress.number) if self.plan.has_checks else ""
+        return replace(
+            again,
+            stopped=mismatch,
+            check=check,
+            task_check=task_check,
+            ending=ending,
+            replaces_yours=not alone,
+        )
 
     def _step(self, progress: TourPoint) -> Offer:
         step, config, before = self._steps[progress.number], progress.config, progress.lines
