@@ -13,7 +13,6 @@ from typing import Any, TypeAlias
 
 from msgspec.structs import replace
 
-from kvlab import stages
 from kvlab.config import ClusterConfig
 from kvlab.course.progress import user_state
 from kvlab.facts.stale_replicas import all_keys
@@ -22,7 +21,6 @@ from kvlab.lab.actions import Action, load_line, load_rate
 from kvlab.lab.captions.scene_caption import sentence
 from kvlab.lab.choose_caption import caption_of
 from kvlab.lab.cluster_lifecycle import Runner
-from kvlab.lab.customer_keys import CustomerKeys
 from kvlab.lab.defaults import default_config
 from kvlab.lab.dialogs import Dialog, OpenDialog
 from kvlab.lab.drawing.canvas import Canvas, Size
@@ -30,6 +28,8 @@ from kvlab.lab.drawing.server_clicks import click_on, clicked_server
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.drivers.base import Driver
 from kvlab.lab.drivers.customers import Customers
+from kvlab.lab.keys.customers import CustomerKeys
+from kvlab.lab.keys.time import TimeKeys
 from kvlab.lab.picture.scene import Scene, scene_of
 from kvlab.lab.prompts import NumberPrompt, SidesPrompt, TextPrompt
 from kvlab.lab.screen import help_pages, panels
@@ -38,7 +38,7 @@ from kvlab.lab.screen.recent_notices import full_text
 from kvlab.lab.selection import Selection
 from kvlab.lab.tabs.build_view import view_of
 from kvlab.lab.tabs.message_rows import in_flight
-from kvlab.lab.tabs.source_lines import Source, source_of
+from kvlab.lab.tabs.source_reader import SourceReader
 from kvlab.lab.tabs.view_model import Caption, Tab, View
 from kvlab.lab.tour_runner import TourRunner
 from kvlab.lab.tours.tour import check_command, next_tour
@@ -82,10 +82,9 @@ class Controls:
         self._heartbeats = self._covered = False
         self._load_rate = LOAD_RATE
         self._page: Callable[[View], Page] | None = None  # made again for each picture
-        self._source: Source | None = None  # the file that runs, read when you open the code tab
         self._tab_before: Tab = "cluster"
         self._config, self._model = self.driver.config, self.driver.timeline.newest
-        self._source_of: object = None  # the `_lives` for which the panels have read it
+        self._code = SourceReader(self._config, begin, self._redraw)
         self.handlers: dict[str, Callable[..., object]] = {
             "go_on": self._go_on,
             "skip_film": runner.player.skip,
@@ -97,16 +96,7 @@ class Controls:
             "check_piece": lambda number: self.name_check(int(number)),
             "help": self._turn_help,
             "maximize": lambda: self.open_tab("operation" if self.tab != "operation" else self._tab_before),
-            "pause_view": lambda: self.pause_time(not self.driver.paused),
             "heartbeats": self._toggle_heartbeats,
-            "step": lambda: self._look(self.driver.step),
-            "step_back": lambda: self._look(self.driver.back),
-            "following": lambda: self._look(self.driver.next),
-            "previous": lambda: self._look(self.driver.previous),
-            "start": lambda: self._look(self.driver.to_start),
-            "end": lambda: self._look(self.driver.to_end),
-            "slower": partial(self._change_speed, -1),
-            "faster": partial(self._change_speed, 1),
             "upwards": partial(self._choose, -1),
             "downwards": partial(self._choose, 1),
             "earlier": partial(self._choose_request, -1),
@@ -117,8 +107,8 @@ class Controls:
             "event_before": lambda: self.selection.move_event(self.view(), -1),
             "event_after": lambda: self.selection.move_event(self.view(), 1),
         }
-        self._customer_keys = CustomerKeys(runner, self.view, self._ask)
-        self.handlers |= self._customer_keys.handlers
+        self._customer_keys, self._time_keys = CustomerKeys(runner, self.view, self._ask), TimeKeys(runner)
+        self.handlers |= self._customer_keys.handlers | self._time_keys.handlers
 
     @property
     def customers(self) -> Customers:
@@ -160,9 +150,7 @@ class Controls:
         customers = None if view.moment.in_past or view.replaying else view.customers
         if not view.has_panels:
             return self.compose(view, self.size, self.theme, scene_of(film, customers))
-        if self._source_of != (lives := self._lives()):  # a node reads your file when it starts
-            self._source_of = lives
-            self._read_source()
+        self._code.follow(self._model)
         four = panels.panels_of(view, film, customers)
         return compose(view, self.size, self.theme, four.servers, partial(with_caption, four=four))
 
@@ -179,10 +167,13 @@ class Controls:
         is_other_choice = config.stage == before.config.stage and config.choice != before.config.choice
         self._other_choice = before if is_other_choice else None
         self._config, self.selection = config, Selection()
-        self._source = self._source_of = None
+        self._code = SourceReader(config, self.begin, self._redraw)
         self._lines_before = self.runner.lines_begun
         if self.tab == "code":
-            self._read_source()
+            self._code.refresh()
+
+    def _redraw(self) -> None:
+        self.runner.dirty = True
 
     def _tally(self) -> Tally | None:
         """A tour stays calm: the count appears with your own first line, or with the first bad answer."""
@@ -225,7 +216,7 @@ class Controls:
             asks_for_text=self.text_prompt is not None,
             pointed="" if runner.why_not_do() else self._on_a_server(self.pointed),
             chosen=chosen.event,
-            source=self._source,
+            source=self._code.source,
             keys=all_keys(model) if self.tab == "data" else (),
             wire=in_flight(model, view.now_ms, driver.in_flight()) if self.tab == "messages" else (),
             heartbeats=self._heartbeats,
@@ -437,7 +428,7 @@ class Controls:
                 if first == "help":
                     self._read(actions.lab_page() if rest.strip() == "lab" else help_on(rest.strip()))
                 elif first == "goto":
-                    self._look(partial(self.driver.go_to, rest))
+                    self._time_keys.look(partial(self.driver.go_to, rest))
                 elif action := actions.find_word(" ".join(text.split()), self.driver.model.shown.what):
                     self.act(action.name)
                 else:
@@ -495,28 +486,13 @@ class Controls:
         self.cover(self._covered)
         if tab != "cluster":
             self.runner.player.skip()
-        if tab == "code" and (
-            self._source is None or self.driver.config.own_code or not self.driver.config.number
-        ):
-            self._read_source()  # you may have edited your own
+        if tab == "code":
+            self._code.refresh()
 
     def cover(self, covered: bool) -> None:
         """Say whether something else has the whole window. A hidden film doesn't make you wait."""
         self._covered, self.runner.dirty = covered, True
         self.runner.player.hidden = covered or self.tab != "cluster"
-
-    def _read_source(self) -> None:
-        """Read the stage's file in a thread: importing and parsing it would stop the screen."""
-
-        async def read(config: ClusterConfig) -> None:
-            source = await asyncio.to_thread(source_of, stages.find(config.stage), config.own_code)
-            if config is self.driver.config:
-                self._source, self.runner.dirty = source, True
-
-        self.begin(read(self.driver.config))
-
-    def _lives(self) -> tuple[ClusterConfig, int]:
-        return self._config, sum(node.generation for node in self._model.nodes.values())
 
     def _toggle_panels(self) -> None:
         wants_them = not self.has_panels
@@ -527,26 +503,9 @@ class Controls:
         """Choose another operation. The panels all show one moment, so for them, go to its time."""
         if self.has_panels:
             self.selection.event = -1
-            self._look(self.driver.earlier_request if by < 0 else self.driver.later_request)
+            self._time_keys.look(self.driver.earlier_request if by < 0 else self.driver.later_request)
         else:
             self.selection.move_op(self.view(), by)
-
-    def pause_time(self, paused: bool) -> None:
-        """Stop time, or let it go on."""
-        if paused:
-            self.runner.player.pause()
-        else:
-            self.driver.resume()
-
-    def _look(self, move: Callable[[], str]) -> None:
-        """Move in the log, and show that moment."""
-        self.say(move())
-        self.runner.player.skip()
-
-    def _change_speed(self, by: int) -> None:
-        self.driver.change_speed(by)
-        seconds = "simulated seconds" if self.driver.kind == "sim" else "seconds"
-        self.say(f"{self.driver.speed:g} {seconds} per second.")
 
     def _choose(self, by: int) -> None:
         """Choose another key, message or rate. A running load changes to the new rate."""

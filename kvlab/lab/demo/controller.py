@@ -78,7 +78,7 @@ class Talk:
             "next": self._next,
             "back": lambda: self._go_to(self.presenter.on_screen - 1),
             "jump": lambda step: self._go_on(again=self.presenter.go_to(int(step) - 1, self._changes())),
-            "end": lambda: controls.pause_time(False),  # here, space is for the next step
+            "end": lambda: self.runner.driver.resume(),  # here, space is for the next step
             "retry": self._retry,
             "skip": self._skip,
             "slow_motion": lambda: self._set_rate(max(RATE_MIN, self.runner.player.rate / 2)),
@@ -183,7 +183,7 @@ class Talk:
 
     def _go_on(self, *, again: bool) -> None:
         """Run the lines that are due now that the presenter has moved, on a new cluster if it needs one."""
-        self.controls.pause_time(False)  # or a simulated cluster would stop
+        self.runner.driver.resume()  # or a simulated cluster would stop
         self.controls.customers.reset()
         self._own_line = self.runner.own_line
         if again and self._task is not None:
