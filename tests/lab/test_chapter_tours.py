@@ -117,6 +117,11 @@ def test_a_wrong_file_ends_its_tour_with_what_broke(saved, step, edit, broke):
     )
 
 
+def test_an_answer_after_a_timeout_is_not_quick(saved):
+    edit = "async def get(self, key):", "async def get(self, key):\n        await self.sleep(250)"
+    assert "Broke: a quick read." in printed(saved(5, edit=edit), presses=8)
+
+
 def test_a_read_of_an_old_cart_shows_nothing_about_read_repair(saved):
     edit = "self.disk[key] = max(self.disk.get(key, NEVER), version)", "self.disk.setdefault(key, version)"
     text = printed(saved(5, edit=edit), presses=8)

@@ -3,7 +3,9 @@
 import pytest
 
 from kvlab import Cluster
+from kvlab.lab.drawing.theme import BAD
 from kvlab.lab.sample_writes import next_value
+from kvlab.lab.screen.tally_row import tally_line
 from kvlab.stages import STAGES
 from tests.lab.keyboard import open_lab
 from tests.monitor.files import READS_ONE, saved
@@ -83,6 +85,7 @@ def test_each_stage_takes_a_write_from_each_side(stage):
         (5, "p O g", "n1 reaches too few servers. Press R twice, for R = 1."),
         (5, "P 1 enter w", "No replica is on Ann's side. P cuts elsewhere, and h heals."),
         (5, "k 2 k 3 k 4 w", "r restarts a server."),
+        (5, "z 2 z 3 z 4 w", "z wakes a server up."),
         (4, "p w", "V moves Ann to another server, and h heals the network."),
         (2, "p w", "X starts over with AP, which takes such a write."),
     ],
@@ -90,6 +93,31 @@ def test_each_stage_takes_a_write_from_each_side(stage):
 def test_a_refusal_names_the_key_that_helps(stage, pressed, advice):
     with open_lab(stage) as keys:
         assert advice in keys.press(pressed)
+
+
+def test_a_read_of_one_value_gets_no_advice():
+    with open_lab(6) as keys:
+        assert "merges" not in keys.press("g")
+
+
+def test_a_fresh_cluster_begins_with_ann():
+    with open_lab(2) as keys:
+        keys.press("c X w")
+        assert keys.lines == ["put cart:42 milk"]
+
+
+def test_ben_pays_from_a_gift_card_that_he_has_not_read_yet():
+    with open_lab(6) as keys:
+        keys.type("put card:7 100")
+        keys.press("c w")
+        assert keys.lines[-1] == "put card:7 80 via n5 as ben"
+
+
+def test_only_a_count_of_bad_answers_is_red():
+    with open_lab(5, r=1, w=1) as keys:
+        keys.press("p O w c g")
+        line = tally_line(keys.controls.view(), 80)
+    assert [span.text for span in line if span.fg == BAD] == ["1 old"]
 
 
 def test_a_tour_gives_no_advice_and_keeps_no_count_while_all_is_well():

@@ -20,6 +20,13 @@ def test_a_large_window_has_four_panels_until_you_press_l():
         assert "L one picture" in keys.screen
 
 
+def test_no_panel_draws_over_its_frame():
+    with open_lab(6, LARGE) as keys:
+        rows = keys.canvas.text()
+    inside = [row for row in rows[2:-5] if not row.startswith(("╭", "╰"))]
+    assert {row[0] + row[99:101] + row[199] for row in inside} == {"││││"}
+
+
 def test_a_small_window_and_a_demo_keep_one_picture_and_say_so():
     with open_lab(6, (159, 50)) as keys:
         assert "four panels need 160 columns and 42 rows" in keys.press("L")
