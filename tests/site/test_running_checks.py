@@ -42,6 +42,12 @@ ARE_IDLE = """() => {
     const { checker, secondChecker } = document.querySelector("kv-exercise");
     return checker.engine.isIdle() && secondChecker.engine.isIdle();
 }"""
+TOP_OF_LINE = """(line) => {
+    const { renderer } = document.querySelector("kv-exercise").editor;
+    renderer.updateFull(true);
+    return renderer.textToScreenCoordinates(line - 1, 0).pageY;
+}"""
+"""Draws first: Ace may scroll past the top of the file, and corrects that only when it draws."""
 
 
 @pytest.fixture(scope="module")
@@ -156,14 +162,14 @@ def test_check_works_after_a_hang_and_without_its_second_worker(browser, address
 
 
 def test_lines_do_not_move_the_code_that_the_reader_is_at(page):
-    top = "document.querySelector('kv-exercise').editor.renderer.textToScreenCoordinates(3, 0).pageY"
-    check(page, f"{CRASHES}again = 1\n" + "\n" * 40, holds="asked === 'explain'")
+    far_below = CRASHES.replace(GET, GET + "\n" * 40)
+    check(page, f"{far_below}again = 1\n", holds="asked === 'explain'")
     expect(page.locator(".kv-tracing")).to_be_visible(timeout=PATIENCE_MS)
     page.locator("kv-exercise").evaluate("({ editor }) => editor.gotoLine(4, 0, false)")
-    before = page.evaluate(top)
+    before = page.evaluate(TOP_OF_LINE, 4)
     page.evaluate(RELEASE)
     expect(page.locator(".kv-jumps")).to_be_visible(timeout=PATIENCE_MS)
-    page.wait_for_function(f"Math.abs({top} - {before}) < 2")
+    assert page.evaluate(TOP_OF_LINE, 4) == pytest.approx(before, abs=1)
     expect(page.locator(".kv-tracing")).to_have_count(0)
 
 

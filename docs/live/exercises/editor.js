@@ -77,8 +77,14 @@ export function goToUnwritten(editor) {
   editor.scrollToLine(Math.max(0, headOf(first) - 1), false, false);
 }
 
-/** Mark a line that fails, and show it. A line of the type "info" has only run. Line 0 removes the mark. */
-export function mark(editor, line, text, type = "error") {
+/** Mark a line, and scroll to it. */
+export function mark(editor, line, text, type) {
+  markInPlace(editor, line, text, type);
+  if (line && !editor.isRowFullyVisible(line - 1)) editor.scrollToLine(line, true, true);
+}
+
+/** Mark a line that fails. A line of the type "info" has only run. Line 0 removes the mark. */
+export function markInPlace(editor, line, text, type = "error") {
   const { session } = editor;
   session.removeMarker(editor.wrongLine);
   session.setAnnotations(line ? [{ row: line - 1, column: 0, text, type }] : []);
@@ -88,5 +94,4 @@ export function mark(editor, line, text, type = "error") {
     type === "error" ? "kv-wrong-line" : "kv-cited-line",
     "fullLine",
   );
-  if (!editor.isRowFullyVisible(line - 1)) editor.scrollToLine(line, true, true);
 }

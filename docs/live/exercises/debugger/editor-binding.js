@@ -2,7 +2,7 @@
 // Above the editor, a row of buttons leads to the marked lines.
 import { element } from "../../game/elements.js";
 import { button } from "../button.js";
-import { mark } from "../editor.js";
+import { mark, markInPlace } from "../editor.js";
 import { methodAt } from "./annotations.js";
 import { EditorOverlay } from "./editor-overlay.js";
 
@@ -91,7 +91,7 @@ export class EditorBinding {
 
   restore() {
     this.showJumps();
-    mark(this.editor, this.view.error_line, this.view.headline);
+    markInPlace(this.editor, this.view.error_line, this.view.headline);
     if (this.view.frame) this.overlay.reopen(this.view, this.annotations);
   }
 
