@@ -22,7 +22,7 @@ from kvlab.errors import KvlabError, Outcome, UserError
 from kvlab.explain.events.selection import Recording
 from kvlab.script.parse import parse
 from kvlab.usercode.load_file import PieceError
-from kvlab.web.debugger.live_run import Action, LiveRun, config_for, has_contract
+from kvlab.web.debugger.live_run import Action, LiveRun, config_for, project_of
 from kvlab.web.debugger.schema import RunView
 from kvlab.web.debugger.session_store import ANOTHER_WAY, open_session, session_of, view_of_replay
 
@@ -88,7 +88,7 @@ class Debugger:
         """
         done = len(actions)
         try:
-            self._run = LiveRun(config_for(_saved(file, text), chapter), gives_verdicts=has_contract(chapter))
+            self._run = LiveRun(config_for(_saved(file, text), chapter), project_of(chapter))
             for done, action in enumerate(msgspec.convert(actions, list[Action])):
                 if self._run.crash is not None:
                     return self._live_view() | {"done": done}

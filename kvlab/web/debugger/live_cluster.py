@@ -13,7 +13,6 @@ from typing import Any
 
 from kvlab.config import ClusterConfig
 from kvlab.copies import Key
-from kvlab.course.mydb.contract import contract_for
 from kvlab.errors import KvlabError, UserError
 from kvlab.explain.analysis.classify import crash_of
 from kvlab.explain.events.selection import Recording
@@ -23,6 +22,7 @@ from kvlab.explain.recording.relevant_steps import Focus
 from kvlab.explain.recording.steps import NodeStep, StepKind
 from kvlab.explain.violation import Crash
 from kvlab.messages import NodeId
+from kvlab.monitor.contract import Contract
 from kvlab.monitor.session import MonitoredSession
 from kvlab.script.commands import Command, StartCluster
 from kvlab.script.parse import Line, Scenario
@@ -51,7 +51,7 @@ class _AllRequests(Focus):
 
 
 class LiveCluster:
-    def __init__(self, config: ClusterConfig) -> None:
+    def __init__(self, config: ClusterConfig, contract_for: Callable[[ClusterConfig], Contract]) -> None:
         self.config = config
         self._plain = SimWorld(config)
         self._record = Record(self._plain.stage.file, math.inf, _AllRequests(), EFFORT)

@@ -12,7 +12,9 @@ from kvlab import stages
 from kvlab.config import ClusterConfig, usual_for
 from kvlab.config_check import checked
 from kvlab.course.exercise_interface import ProjectExercise, exercise
+from kvlab.course.mydb.contract import contract_for
 from kvlab.course.mydb.task import Task
+from kvlab.course.projects.project import Project
 from kvlab.course.projects.run_checks import cluster_of
 from kvlab.course.verdict import Key
 from kvlab.design.loader import WARNINGS, declared
@@ -23,6 +25,9 @@ from kvlab.explain.text.words import short, spelled
 from kvlab.explain.violation import Crash
 from kvlab.lab.defaults import DEFAULT_KEY
 from kvlab.monitor import sentences
+from kvlab.monitor.contract import Contract
+from kvlab.monitor.fault_log import DATA_LOSS
+from kvlab.promises import Promised
 from kvlab.script import commands
 from kvlab.script.noderef import NodeName, Others
 from kvlab.script.parse import parse_line
@@ -70,17 +75,25 @@ def config_for(file: Path, chapter: Key | None) -> ClusterConfig:
     return checked(ClusterConfig(stage=stage, nodes=nodes, durable=True, **usual_for(stage)))
 
 
-def has_contract(chapter: Key | None) -> bool:
-    """Return whether `contract_for` knows what the file must do. It can't see what a project demands."""
+def project_of(chapter: Key | None) -> Project | None:
+    """Return the project or the case. A chapter's task is neither."""
     of = None if chapter is None else exercise(chapter)
-    return not isinstance(of, ProjectExercise) or isinstance(of.project, Task)
+    return of.project if isinstance(of, ProjectExercise) and not isinstance(of.project, Task) else None
+
+
+def _contract_of(project: Project) -> Contract:
+    """Return the project's promises, under the faults that its checks name."""
+    faults = tuple(fault for check in project.checks for fault in check.faults)
+    promises = tuple(Promised(name, faults) for name in project.promises)
+    return Contract(promises, 1000 * (project.recover_s + project.agree_s), has_sessions=True)
 
 
 class LiveRun:
     """The servers that are cut off still reach each other."""
 
-    def __init__(self, config: ClusterConfig, *, gives_verdicts: bool) -> None:
-        self._cluster, self._gives_verdicts = LiveCluster(config), gives_verdicts
+    def __init__(self, config: ClusterConfig, project: Project | None) -> None:
+        self._cluster = LiveCluster(config, (lambda _: _contract_of(project)) if project else contract_for)
+        self._project = project
         self._phones: dict[tuple[str, str], Phone] = {}  # by customer and key
         self._cut_off: set[str] = set()
         self._cut_cables: set[tuple[str, str]] = set()  # in both directions
@@ -234,7 +247,8 @@ class LiveRun:
         if (anomaly := self._cluster.last_anomaly) is None:
             return ""
         wrong = sentences.what_is_wrong(anomaly, anomaly.writer.capitalize(), lambda value: spelled([value]))
-        if not self._gives_verdicts:
+        # A letter may demand more than its promises say, such as surviving two lost disks.
+        if self._project and (anomaly.excuse == "no promise" or anomaly.detail == DATA_LOSS):
             return f" {wrong}"
         return f" {wrong} {sentences.verdict(anomaly, self._cluster.config)}"
 

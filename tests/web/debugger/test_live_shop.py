@@ -67,8 +67,31 @@ def test_old_value_is_marked_named_and_counted():
     assert screen(act(get("n3")), "Ben") == ("eggs", "✓ read")
 
 
-def test_project_names_the_customer_but_gives_no_verdict():
-    assert start(*STALE, chapter="stale-cache")["run"]["headline"] == MISSES
+@pytest.mark.parametrize(
+    ("chapter", "verdict"),
+    [
+        ("too-big", " Your file broke its promise of linearizable."),
+        ("never-agree", " Your file may do that during a cut."),
+        ("always-open", ""),
+    ],
+)
+def test_project_goes_by_its_own_promises_and_not_by_those_of_the_file(chapter, verdict):
+    assert start(*STALE, chapter=chapter)["run"]["headline"] == MISSES + verdict
+
+
+@pytest.mark.parametrize(
+    ("chapter", "wiped", "ending"),
+    [
+        ("stale-cache", ["n1"], "Your file makes no promise after a server lost its data."),
+        ("all-gone", ["n1"], "Your file broke its promise of read-your-writes."),
+        ("all-gone", ["n1", "n1"], "no server stores it."),  # a scenario of this case loses two disks
+    ],
+)
+def test_case_excuses_only_a_fault_that_none_of_its_checks_has(chapter, wiped, ending):
+    text = example("one_server").read_text(encoding="utf-8")
+    wipes = [on(node, "wipe") for node in wiped]
+    found = start(put("milk"), *wipes, get("n1", client="Ann"), text=text, chapter=chapter)
+    assert found["run"]["headline"].endswith(ending)
 
 
 def test_value_that_no_customer_wrote_is_not_checked():
