@@ -7,6 +7,9 @@ from playwright.sync_api import Page, expect
 from kvlab.design.examples import example
 from tests.site.exercise_page import PATIENCE_MS, button, open_page, server, write
 
+END_OF_LINE = """({ editor }, line) =>
+    editor.renderer.textToScreenCoordinates(line - 1, editor.session.getLine(line - 1).length).pageX"""
+
 
 def run(page: Page, path: str, text: str) -> None:
     open_page(page, path)
@@ -40,6 +43,16 @@ def test_keyboard_cuts_and_kills_and_a_phone_marks_an_old_value(page: Page) -> N
     expect(page.locator(".kv-live-more button:visible")).to_have_text(
         ["Write", "Read", "Cut it off", "Empty its disk"]
     )
+
+
+def test_values_do_not_cover_the_code_after_a_narrow_window_grows(page: Page) -> None:
+    page.set_viewport_size({"width": 390, "height": 844})
+    text = example("one_server").read_text(encoding="utf-8")
+    run(page, "workbench/", text.replace("value):", "value):  # wraps", 1))
+    page.set_viewport_size({"width": 1280, "height": 800})
+    page.wait_for_function("document.querySelector('kv-workbench').editor.session.getWrapLimit() > 60")
+    values = page.locator(".kv-value-layer > .kv-is-beside", has_text="value = 'milk'").first
+    assert values.bounding_box()["x"] > page.locator("kv-workbench").evaluate(END_OF_LINE, 7)
 
 
 def test_finale_has_its_three_days(page: Page) -> None:

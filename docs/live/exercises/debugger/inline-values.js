@@ -43,10 +43,12 @@ export class InlineValues {
     this.editor.renderer.updateFrontMarkers(); // the least that makes it render
   }
 
+  /** If the font size changes too, the editor has its new width before it wraps its lines again. */
   followWidth() {
-    const { clientWidth } = this.editor.renderer.scroller;
-    if (clientWidth === this.width) return;
-    this.width = clientWidth;
+    const width = this.editor.renderer.scroller.clientWidth;
+    const wrapLimit = this.editor.session.getWrapLimit();
+    if (width === this.width && wrapLimit === this.wrapLimit) return;
+    Object.assign(this, { width, wrapLimit });
     const annotations = [...this.drawn.values()].map(({ annotation }) => annotation);
     this.show([]);
     this.show(annotations);
