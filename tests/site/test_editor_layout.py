@@ -97,7 +97,11 @@ def test_workbench_shows_code_controls_and_picture_together(page: Page) -> None:
     expect_on_the_first_screen(page, *always, page.locator(".kv-live"))
     button(page, "Run").click()
     expect_on_the_first_screen(page, *always, page.locator(".kv-live"), page.get_by_role("slider"))
-    expect(page.locator(".kv-sequence")).to_be_in_viewport(ratio=0.5)
+    slider = page.get_by_role("slider")
+    top = edge(slider, "top")
+    button(page, "Previous step").click()
+    expect_on_the_first_screen(page, *always, page.locator(".kv-sequence"), slider)
+    assert edge(page.locator(".kv-sequence"), "bottom") <= edge(slider, "top") == pytest.approx(top, abs=1)
     expect_to_fit_a_phone(page)
 
 

@@ -88,6 +88,7 @@ export class Debugger {
     this.slider.addEventListener("input", () => this.goTo(this.slider.valueAsNumber));
     this.$(".kv-step-back").addEventListener("click", () => this.goTo(this.wanted.step - 1));
     this.$(".kv-step-on").addEventListener("click", () => this.goTo(this.wanted.step + 1));
+    for (const type of ["input", "click"]) this.$(".kv-stepper").addEventListener(type, () => this.uncover());
     this.inFull.addEventListener("change", () => this.goTo(this.wanted.step, this.wanted.node));
     this.$(".kv-record-more").addEventListener("click", () => this.recordMore());
     this.$(".kv-excerpt").addEventListener("toggle", () => this.view?.frame && this.showExcerpt());
@@ -216,6 +217,13 @@ export class Debugger {
   }
 
   // -- the slider --------------------------------------------------------------------------------
+
+  /** Below Run's shop, the slider sticks to the pane's edge and covers the picture. The slider doesn't move. */
+  uncover() {
+    const { bottom } = this.$(".kv-run-picture").getBoundingClientRect();
+    const { top } = this.$(".kv-run-top > .kv-recorded").getBoundingClientRect();
+    if (bottom > top) this.element.closest(".kv-pane")?.scrollBy(0, bottom - top);
+  }
 
   /** Go to a step, with the variables of this `node`. While Python answers, only the last wish counts. */
   goTo(step, node = "") {
