@@ -2,8 +2,10 @@
 
 import re
 
+import pytest
 from playwright.sync_api import Page, expect
 
+from kvlab.course.mydb.solutions import solution_text
 from kvlab.design.examples import example
 from tests.site.exercise_page import PATIENCE_MS, button, open_page, server, write
 
@@ -53,6 +55,21 @@ def test_values_do_not_cover_the_code_after_a_narrow_window_grows(page: Page) ->
     page.wait_for_function("document.querySelector('kv-workbench').editor.session.getWrapLimit() > 60")
     values = page.locator(".kv-value-layer > .kv-is-beside", has_text="value = 'milk'").first
     assert values.bounding_box()["x"] > page.locator("kv-workbench").evaluate(END_OF_LINE, 7)
+
+
+@pytest.mark.parametrize("width", [390, 1280])
+def test_caption_and_stop_stay_in_view_below_more_actions(page: Page, width: int) -> None:
+    page.set_viewport_size({"width": width, "height": 720})
+    text = solution_text(5).replace("def get(self, key):", "def get(self, key):\n        sum(iter(int, 1))")
+    run(page, "exercises/?chapter=mydb-5", text)
+    button(page, "More actions").click()
+    for name in "n2", "n4":
+        server(page, name).dispatch_event("click")  # without scrolling to it
+    button(page, "Add bread").click()
+    tells(page, "keep needs 2 of 3 nodes")
+    expect(page.locator(".kv-live-said")).to_be_in_viewport(ratio=0.99)
+    button(page, "Read").first.click()
+    expect(button(page, "Stop the servers")).to_be_in_viewport(ratio=0.99, timeout=PATIENCE_MS)
 
 
 def test_finale_has_its_three_days(page: Page) -> None:

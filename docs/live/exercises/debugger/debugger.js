@@ -59,7 +59,7 @@ const MARKUP = `<div class="kv-run-top"><p class="kv-run-situation"></p>
   <p class="kv-spoken" aria-live="polite"></p>`;
 
 /** Python puts names from the code into backticks. Within a quoted value, they are only letters. */
-function sentence(tag, kind, text) {
+export function sentence(tag, kind, text) {
   const innerHTML = escapeHtml(text).replace(NAME_OR_VALUE, (all, name) =>
     name ? `<code>${name}</code>` : all,
   );

@@ -2,6 +2,7 @@
 // Python carries out each action (kvlab/web/debugger/live_run.py), and the debugger shows the run so far.
 import { element } from "../../game/elements.js";
 import { DesignPictures } from "../design-pictures.js";
+import { sentence } from "./debugger.js";
 import { LiveShop, offerServers } from "./live-shop.js";
 
 const FIRST_ACTION = { do: "put", client: "Ann", key: "cart:42", value: "milk", node: "n1" };
@@ -32,13 +33,15 @@ const MARKUP = `<div class="kv-live-tools">
       <button type="button" class="kv-reset kv-optional" value="add">Add a server</button>
     </div>
   </div>
-  <p class="kv-live-said"></p>
-  <p class="kv-run-trouble" role="status"></p>
-  <div class="kv-live-tools"><button type="button" class="kv-quiet kv-stop" hidden>Stop the servers</button></div>
-  <div role="status"><p class="kv-run-note kv-waiting" hidden>
-    Your code is still running … <span aria-hidden="true"></span>
-    <small>Is it an endless loop? A ring with many tokens is slow too: each server places 1,000 keys for its picture.</small>
-  </p></div>`;
+  <div class="kv-live-status">
+    <p class="kv-live-said"></p>
+    <p class="kv-run-trouble" role="status"></p>
+    <div class="kv-live-tools"><button type="button" class="kv-quiet kv-stop" hidden>Stop the servers</button></div>
+    <div role="status"><p class="kv-run-note kv-waiting" hidden>
+      Your code is still running … <span aria-hidden="true"></span>
+      <small>Is it an endless loop? A ring with many tokens is slow too: each server places 1,000 keys for its picture.</small>
+    </p></div>
+  </div>`;
 
 export class LiveRun {
   element = Object.assign(element("section", "kv-live"), { innerHTML: MARKUP, ariaLabel: "Your servers" });
@@ -74,7 +77,7 @@ export class LiveRun {
     );
     this.$(".kv-start-again").addEventListener("click", () => this.inTurn(() => this.restart([])));
     this.$(".kv-stop").addEventListener("click", () => this.stop());
-    this.$(".kv-live-said").before(this.shop.element);
+    this.$(".kv-live-status").before(this.shop.element);
     this.element.append(this.pictures.element);
   }
 
@@ -200,7 +203,7 @@ export class LiveRun {
     this.element.classList.remove("kv-has-no-servers");
     if (!shop && this.element.contains(document.activeElement)) this.$(".kv-undo").focus();
     this.element.classList.toggle("kv-has-crashed", !shop);
-    this.$(".kv-live-said").textContent = shop ? run.headline : "";
+    this.$(".kv-live-said").replaceChildren(...sentence("p", "", shop ? run.headline : "").childNodes);
     if (shop) this.showShop(shop);
     else page.say("This run has ended with a crash.", "failed");
     this.pictures.show(pictures);
