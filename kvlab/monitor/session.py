@@ -16,6 +16,7 @@ from kvlab.check.sessions import read_your_writes
 from kvlab.config import ClusterConfig
 from kvlab.copies import Key
 from kvlab.errors import NodeDown, Outcome
+from kvlab.facts.operation_requests import requests_of
 from kvlab.facts.stale_replicas import copies_of, values_on
 from kvlab.messages import NodeId, OpId
 from kvlab.monitor import fault_log
@@ -29,6 +30,7 @@ from kvlab.script.session import ScriptSession
 from kvlab.script.step_result import Step
 from kvlab.trace import events as e
 from kvlab.trace.cluster_state import Model
+from kvlab.trace.operation import TracedOperation
 from kvlab.world.control_messages import Result
 from kvlab.world.world import World
 
@@ -228,15 +230,16 @@ class MonitoredSession(ScriptSession):
         if any(missed.value in values_on(model, node, read.key) for node in model.nodes):
             return False  # the usual case, and the quickest to tell
         copies = copies_of(model, read.key).stored
-        is_reported = not self._is_real or missed.end_ms + LATE_EVENTS_MS < read.end_ms
+        traced = model.operations.get(write.op)
+        is_recent = self._is_real and read.end_ms <= missed.end_ms + LATE_EVENTS_MS
+        is_reported = not is_recent or (traced is not None and _was_ignored(traced))
         is_delayed = any(link.loss < 1 for link in model.links.values()) or self._faults.holds_messages
         is_paused = any(node.state in ("paused", "starting") for node in model.nodes.values())
         if is_delayed or is_paused or not is_reported or not all(copy.known for copy in copies):
             return False
-        if self.world.stage.calls or self.world.stage.journal:  # it may wait in a log, or in a table of hints
-            traced = model.operations.get(write.op)
-            if not is_settled and not (traced and traced.stored_on()):
-                return False
+        may_wait = self.world.stage.calls or self.world.stage.journal  # in a log, or in a table of hints
+        if may_wait and not is_settled and not (traced and traced.stored_on()):
+            return False
         later = [one for one in writes if not one.before(missed)]
         if any(one.value is None or one.mortal or len(one.value) > e.PREVIEW for one in later):
             return False
@@ -247,6 +250,12 @@ class MonitoredSession(ScriptSession):
         if not self._is_incomplete:
             self._is_incomplete = True
             self.world.tell(e.HistoryIncomplete(self.world.at_ms(), NodeId("")))
+
+
+def _was_ignored(write: TracedOperation) -> bool:
+    """Return whether each server has answered without storing it. A node's events arrive in order."""
+    has_replies = all(one.replied_ms is not None for one in requests_of(write) if not one.local)
+    return bool(write.outcome) and has_replies and not write.stored_on()
 
 
 def _explain(writes: list[Operation], read: Operation) -> bool:

@@ -267,6 +267,14 @@ def test_chapter_8_may_only_miss_a_write_because_of_a_fault(tmp_path):
 # -- real processes --------------------------------------------------------------------------------
 
 
+def test_a_write_that_all_replicas_ignore_is_lost_at_once_also_on_real_nodes(monkeypatch):
+    with Reader(5) as reader:
+        monkeypatch.setattr(reader.run.session, "_is_real", True)  # their events may be late
+        for line in (f"put cart:42 milk via {FIRST}", f"skew {SECOND} -60m", f"{BREAD} w=3", READ):
+            reader.do(line)
+        assert (reader.model.tally.old, reader.model.tally.lost) == (0, 1)
+
+
 @pytest.mark.processes
 def test_real_nodes_get_the_mark_until_a_redis_client_writes_the_key():
     async def play():
