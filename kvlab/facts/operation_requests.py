@@ -173,6 +173,8 @@ def decisive_request(
     heard = [one for one in requests if one.by == op.via and one.in_time and not one.refused]
     if op.outcome != "ok" or not heard:
         return None
+    if op.kind == "get" and not any(one.reply in CONFIRMS and not one.local for one in heard):
+        heard = [one for one in heard if one.reply not in CONFIRMS] or heard  # it has only repaired itself
     last = max(reversed(heard), key=RoundTrip.arrival)
     alike = next((replies for replies in (CONFIRMS, FINDS) if last.reply in replies), ())
     counted = answers_to(op.via, heard, alike)

@@ -84,6 +84,13 @@ def test_the_answer_with_the_needed_number_is_decisive(events, needs, node):
     assert (decisive and decisive.node) == node
 
 
+def test_a_read_that_repairs_its_own_copy_has_not_waited_for_that():
+    fetched = answers(2, 2.1, kind="Fetch", reply="Fetched")
+    own = e.AnsweredItself(0, "n1", "Fetched", (), OP), e.AnsweredItself(2.5, "n1", "Kept", (), OP)
+    op = operation(fetched, *own, ends(3, "get"), kind="get")
+    assert decisive_request(op, requests_of(op), 2).node == "n2"
+
+
 def test_no_answer_is_decisive_without_an_ok():
     op = operation(answers(2), ends(4, outcome="unknown"))
     assert decisive_request(op, requests_of(op), 1) is None

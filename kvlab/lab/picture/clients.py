@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from kvlab.facts.server_phrases import names
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import fit, printable
 from kvlab.lab.drawing.spans import Line, Span, length
@@ -135,7 +136,10 @@ def draw_count(labels: Labels, scene: Scene, layout: Layout) -> None:
     color = too_few if got < count.needs else GOOD if count.needs or got == count.of else TEXT
     marks = " ".join("✓" * got + "○" * (count.of - got))
     line = [Span(f" {marks}  {got} of {count.of} {count.what} ", BACKGROUND, color, True)]
-    line.append(Span(f" ({count.needs} needed)" if count.needs else ""))
+    if op is not None and (op.kind, op.outcome) == ("get", "ok") and scene.stage.quorum and got > count.needs:
+        line.append(Span(f" ({names(count.got[: count.needs])} counted)"))  # a later one may know more
+    elif count.needs:
+        line.append(Span(f" ({count.needs} needed)"))
     end = layout.inset.x if layout.inset.below > box.y else labels.canvas.width  # the ring may stand there
     x = max(0, min(box.x + min(3, box.width // 2) + 2, end - 1 - length(line)))
     labels.write([(x, box.y - (2 if layout.zones else 1), line)])

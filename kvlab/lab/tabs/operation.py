@@ -7,6 +7,7 @@ windows list the last operations on the right.
 
 from __future__ import annotations
 
+from kvlab.facts.quorum_counts import answers_needed
 from kvlab.lab.captions.tabs import result
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import counted, fit, printable, shortened, wrapped
@@ -59,8 +60,8 @@ def draw_one(canvas: Canvas, view: View) -> None:
 
 
 def _title(canvas: Canvas, view: View, op: ShownOperation) -> None:
-    of = view.model.config
-    numbers = f"N={of.n} R={of.r} W={of.w}  " if view.stage.quorum and canvas.width >= 70 else ""
+    needs = f"{'R' if op.kind == 'get' else 'W'}={answers_needed(view.model, op)}"
+    numbers = f"N={view.model.config.n} {needs}  " if view.stage.quorum and canvas.width >= 70 else ""
     about = f"{numbers}via {op.via}  {op.place}/{op.of}"
     if op.of > 1:
         about += "  [ ]"

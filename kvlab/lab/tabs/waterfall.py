@@ -7,7 +7,7 @@ right of it.
 
 from __future__ import annotations
 
-from kvlab.facts.operation_requests import RoundTrip, decisive_request, requests_of
+from kvlab.facts.operation_requests import FINDS, RoundTrip, decisive_request, requests_of
 from kvlab.facts.quorum_counts import answers_needed
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import counted, fit, short_ms
@@ -94,7 +94,7 @@ def _row(
     x = canvas.put(1, y, f"{request.node:<4}", node_color(request.node), bold=True)
     canvas.put(x, y, fit(_label(request, op), LABEL - x - 1), DIM)
     _bar(canvas, y, request, op, axis)
-    text, color = _words(request, op, decisive is request)
+    text, color = _words(request, op, decisive)
     words = fit(text, WORDS - 2)
     canvas.put(axis.x + axis.width + 1, y, words, color, bold=decisive is request)
 
@@ -128,7 +128,7 @@ def _bar(canvas: Canvas, y: int, request: RoundTrip, op: ShownOperation, axis: A
         canvas.put(works, y, "█" * (axis.column(until) + 1 - works), solid)
 
 
-def _words(request: RoundTrip, op: ShownOperation, decisive: bool) -> tuple[str, str]:
+def _words(request: RoundTrip, op: ShownOperation, decisive: RoundTrip | None) -> tuple[str, str]:
     """Return the result of a request, and its color."""
     if request.answered_ms is None:
         if request.lost_ms is not None:
@@ -145,9 +145,10 @@ def _words(request: RoundTrip, op: ShownOperation, decisive: bool) -> tuple[str,
         return f"{took} doesn't count", DIM
     if request.repair:
         return f"{took} repaired", ACCENT
-    if decisive:
+    if request is decisive:
         return f"{took} ✓ enough", GOOD
-    if op.outcome and request.by == op.via and not request.in_time:
+    is_spare = decisive is not None and request.reply in FINDS and request.arrival() > decisive.arrival()
+    if op.outcome and request.by == op.via and (is_spare or not request.in_time):
         return f"{took} late", DIM
     return f"{took} ✓", TEXT
 
