@@ -52,14 +52,17 @@ def status(canvas: Canvas, y: int, step: Narration, notice: str, keys: str | Non
     Return the room of the notice.
     """
     canvas.fill(y)
-    x = canvas.put(1, y, f" {step.place} of {step.of} ", BACKGROUND, ACCENT, bold=True) + 1
+    number, x = f" {step.place} of {step.of} ", 1
+    if len(number + notice) + 5 <= canvas.width:  # a long notice needs its room, and that of the keys
+        x = canvas.put(x, y, number, BACKGROUND, ACCENT, bold=True) + 1
     if keys is None:
         keys = _next_key(step, canvas.theme)
-    if keys in notice:  # it needs their room
+    said = notice or step.again
+    if keys in notice or (step.failed is None and x + len(said) + len(keys) + 3 > canvas.width):
         keys = ""
     canvas.put(canvas.width - len(keys) - 1, y, keys, ACCENT, bold=True)
     room = Box(x, y, canvas.width - x - len(keys) - 3, 1)
-    canvas.put(x, y, fit(notice or step.again, room.width, CUT), ACCENT)
+    canvas.put(x, y, fit(said, room.width, CUT), ACCENT)
     return room
 
 

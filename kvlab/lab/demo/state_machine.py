@@ -209,7 +209,7 @@ class Presenter:
         is_ahead = step > self.at and script == self.step.script
         again = bool(changes) or not is_ahead or self.phase in ("doing", "failed")
         if again:
-            changed = f"{listed(changes)} changed. " if changes else ""
+            changed = f"Changed: {listed(changes)}. " if changes else ""
             first = next(i for i, one in enumerate(self.steps) if one.script == script)
             self.at, self._group, self.failure, self.restarting = first, 0, None, f"{changed}{REPEATS}"
         self.target, self._voted = step, voted

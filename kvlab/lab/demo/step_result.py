@@ -69,7 +69,7 @@ class Checkpoint(NamedTuple):
         before, now = (_state(self.log.model_at(place)) for place in (first - 1, self.log.end))
         names = [name for name in now | before if now.get(name) != before.get(name)]
         if not names and _values(self.client.seen) != _values(self.seen):  # a next write would replace more
-            names = ["What Ann or Ben has seen"]
+            names = ["what Ann or Ben has seen"]
         more = len(names) - NAMES_MAX
         return [*names[:NAMES_MAX], f"{more} more"] if more > 0 else names
 

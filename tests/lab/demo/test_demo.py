@@ -124,7 +124,7 @@ def test_what_you_try_between_two_steps_is_undone_before_the_next_question() -> 
         await ended(pilot, app, "put", "tea", outcome="unknown")
         tried = app.driver
         await pilot.press("right")
-        await shows(pilot, app, "2 of 4", "n3 and cart:42 changed")
+        await shows(pilot, app, "2 of 4", "Changed: n3 and cart:42")
         await shows(pilot, app, "5/5 up", "milk", "right arrow: see")
         assert app.driver is not tried
         await pilot.press("k", "4")
@@ -475,7 +475,10 @@ def test_leaving_a_plain_demo_early_is_no_failure() -> None:
 def test_a_plain_demo_restores_what_you_changed_between_two_steps() -> None:
     passed, output = printed(TALK, "get cart:42", "", "put cart:42 tea", "kill n3", "")
     assert passed, output
-    tried, restored = output.index("put cart:42 tea   ok"), output.index(f"n3 and cart:42 changed. {REPEATS}")
+    tried, restored = (
+        output.index("put cart:42 tea   ok"),
+        output.index(f"Changed: n3 and cart:42. {REPEATS}"),
+    )
     assert tried < restored < output.index("ANSWER: No")
     assert output.count(REPEATS) == 1, "reading changes nothing"
 

@@ -185,7 +185,7 @@ def test_a_changed_cluster_is_replaced_before_the_class_votes() -> None:
     presenter = talk()
     do(presenter)
     assert presenter.next(["n3", "cart:42"])
-    assert presenter.restarting == f"n3 and cart:42 changed. {REPEATS}"
+    assert presenter.restarting == f"Changed: n3 and cart:42. {REPEATS}"
     assert (do(presenter), phase(presenter)) == (["put k a", "expect result = ok"], "asked")
 
 
