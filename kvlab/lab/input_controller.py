@@ -295,9 +295,7 @@ class Controls:
         self.say("")
         with explained(name, self.say):
             if name.startswith("!cluster "):
-                self.ask_before_replacing(
-                    f"start one with {name.partition(' ')[2]}", partial(self._run, name)
-                )
+                self.ask_before_replacing(f"start one with {name.split()[1]}", partial(self._run, name))
             elif self.driver.has_data_dir and _starts_a_load(name):
                 self.confirm(LOAD_QUESTION, partial(self._run, name))
             elif name.startswith("!"):

@@ -34,15 +34,14 @@ def next_value(
     is_ben: bool = False,
     merges: bool = False,
 ) -> str:
-    """Return the next cart, or what is left on a gift card after one more payment. Then load it again.
+    """Return the next cart, or what is left on a gift card after one more payment. An empty one is loaded.
 
     The customer has `known` these values. If they `merge`, siblings become one cart, with nothing new.
     """
     if is_a_card(key, known):
-        amounts = [amount for value in known if (amount := dollars(key, (value,))) is not None]
-        left = min(amounts, default=0) - (BENS_PRICE if is_ben else PRICE)
         sign = "" if any(value.isdigit() for value in known) else "$"
-        return f"{sign}{left if left >= 0 else LOAD}"
+        price = BENS_PRICE if is_ben else PRICE
+        return f"{sign}{_left(_amounts(key, known), _amounts(key, everywhere), price)}"
     has = _groceries(known)
     if merges and has and all(_groceries([value]) != has for value in known):
         return _cart(has)
@@ -51,6 +50,17 @@ def next_value(
     # Something that no server has comes first, so you can tell the two sides of a cut apart.
     new = sorted((item for item in wanted if item not in has), key=lambda item: item in taken)
     return _cart({*has, new[0]}) if new else wanted[0]
+
+
+def _amounts(key: Key, values: Sequence[bytes]) -> list[int]:
+    return [amount for value in values if (amount := dollars(key, (value,))) is not None]
+
+
+def _left(known: list[int], everywhere: list[int], price: int) -> int:
+    """Pay less if a server has that amount already, or the two sides of a cut would seem to agree."""
+    if not (before := min(known, default=0)):
+        return LOAD
+    return max(0, before - (price // 2 if before - price in everywhere else price))
 
 
 def _groceries(values: Sequence[bytes]) -> set[str]:

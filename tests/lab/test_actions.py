@@ -26,8 +26,8 @@ def test_each_action_writes_a_valid_command(action: Action, seen: View) -> None:
     assert action.line is not None
     seen = msgspec.structs.replace(seen, wire=view(births(), messages_in_flight()).wire)
     for node in action.nodes(seen) if action.nodes else [NodeId("")]:
-        line = action.line(seen, node)
-        assert line == "cluster choice=ap" if action.key == "X" else str(parse_line(line)) == line
+        for line in action.line(seen, node).splitlines():
+            assert line == "cluster choice=ap" or str(parse_line(line)) == line
 
 
 def test_no_two_actions_share_a_key_or_a_name() -> None:

@@ -1,5 +1,7 @@
 """Ann and Ben: who acts, at which server, with which context, and what the lab counts."""
 
+import re
+
 import pytest
 
 from kvlab import Cluster
@@ -7,7 +9,7 @@ from kvlab.lab.drawing.theme import BAD
 from kvlab.lab.sample_writes import next_value
 from kvlab.lab.screen.tally_row import tally_line
 from kvlab.stages import STAGES
-from tests.lab.keyboard import open_lab
+from tests.lab.keyboard import LARGE, open_lab
 from tests.monitor.files import READS_ONE, saved
 
 
@@ -95,6 +97,37 @@ def test_a_refusal_names_the_key_that_helps(stage, pressed, advice):
         assert advice in keys.press(pressed)
 
 
+@pytest.mark.parametrize(
+    ("stage", "lines", "advice"),
+    [
+        (6, ["put cart:42 eggs as ben"], "g reads the siblings. Then w merges them."),
+        (2, ["put card:7 0"], "The card is empty. A write now loads it with $100."),
+        (
+            2,
+            ["partition n1 | n2 n3", "put cart:42 eggs via n2", "get cart:42 via n1"],
+            "The last write got no ok. A read may miss it, and doesn't count as old.",
+        ),
+        (
+            5,
+            ["partition n2 | others", "put cart:42 eggs via n3", "heal", "get cart:42 via n2 r=1"],
+            "The read has repaired an old copy. g reads again.",
+        ),
+    ],
+)
+def test_an_ok_that_may_surprise_says_what_to_do_or_why(stage, lines, advice):
+    with open_lab(stage) as keys:
+        assert advice not in keys.type(*lines[:-1], "wait 1ms")
+        assert advice in keys.type(lines[-1])
+
+
+def test_a_read_names_the_answers_that_counted_and_a_request_its_own_quorum():
+    with open_lab(6, LARGE) as keys:
+        assert "N=3 W=3 via n3" in keys.press("W w")
+        screen = keys.press("V 2 g")
+    assert "N=3 R=2 via n2" in screen
+    assert re.search(r"3 of 3 answered \(n2 and n\d counted\)", screen)
+
+
 def test_a_read_of_one_value_gets_no_advice():
     with open_lab(6) as keys:
         assert "merges" not in keys.press("g")
@@ -103,7 +136,7 @@ def test_a_read_of_one_value_gets_no_advice():
 def test_a_fresh_cluster_begins_with_ann():
     with open_lab(2) as keys:
         keys.press("c X w")
-        assert keys.lines == ["put cart:42 milk"]
+        assert keys.lines == ["put cart:42 milk", "put cart:42 milk,bread"]
 
 
 def test_ben_pays_from_a_gift_card_that_he_has_not_read_yet():
@@ -133,7 +166,7 @@ def test_the_count_compares_cp_and_ap_after_the_same_cut():
         keys.press("p O")
         keys.wait(5000)
         assert "1 answered · 2 refused · 0 old · 0 lost" in keys.press("w c w")
-        keys.press("X y w p O w c w h")
+        keys.press("X y p O w c w h")
         assert "3 answered (CP: 1) · 0 refused (CP: 2) · 0 old (CP: 0) · 1 lost (CP: 0)" in keys.wait(5000)
 
 
@@ -158,6 +191,8 @@ def test_a_stale_read_of_a_chapters_file_is_marked_on_the_card(tmp_path):
         (b"cart:42", [b"milk,bread", b"milk,eggs"], {"merges": True}, "milk,bread,eggs"),
         (b"cart:42", [b"milk,bread,eggs,butter"], {"merges": True}, "milk"),
         (b"card:7", [b"$40"], {"is_ben": True}, "$20"),
+        (b"card:7", [b"40"], {"everywhere": [b"40", b"30"]}, "35"),
+        (b"card:7", [b"10"], {"is_ben": True}, "0"),
         (b"card:7", [b"0"], {}, "100"),
     ],
 )

@@ -1,12 +1,13 @@
-"""Say which key helps a customer after a refusal, or with siblings."""
+"""Say which key helps a customer after their own request."""
 
 from __future__ import annotations
 
 from kvlab.facts.quorum_overlap import quorums_of
-from kvlab.facts.stale_replicas import replicas_of
+from kvlab.facts.stale_replicas import replicas_of, values_on
 from kvlab.lab.actions import one_more
 from kvlab.lab.captions.words import client
 from kvlab.lab.drivers.customers import running
+from kvlab.lab.sample_writes import LOAD, dollars
 from kvlab.lab.tabs.view_model import View
 from kvlab.trace.operation import TracedOperation
 
@@ -14,12 +15,40 @@ TIMES = {1: "", 2: " twice"}
 
 
 def advice_after(view: View, op: TracedOperation | None) -> str:
-    """Return one line after siblings, or an error that a cut or a missing server explains. Else ""."""
-    model = view.model
-    if op is not None and len(op.values) > 1 and op.anomaly is None and client(op) == view.customers.active:
-        return "w merges them, and writes the result."
-    if op is None or op.outcome in ("", "ok") or op.error == "ValueDiffers":
+    """Return one line, or "" if the request needs none."""
+    if op is None or not op.outcome or op.error == "ValueDiffers":
         return ""
+    if op.outcome != "ok":
+        return _after_an_error(view, op)
+    return _after_a_read(view, op) if op.kind == "get" else _after_a_write(view, op)
+
+
+def _after_a_read(view: View, read: TracedOperation) -> str:
+    if read.anomaly is not None:
+        return "The read has repaired an old copy. g reads again." if read.repaired() else ""
+    if len(read.values) > 1:
+        return "w merges them, and writes the result." if client(read) == view.customers.active else ""
+    writes = (
+        op for op in reversed(view.model.operations.values()) if op.key == read.key and op.kind != "get"
+    )
+    last = next((op for op in writes if op.outcome != "failed"), None)
+    if last is not None and last.outcome == "unknown" and last.stored_on() and last.value not in read.values:
+        return "The last write got no ok. A read may miss it, and doesn't count as old."
+    return ""
+
+
+def _after_a_write(view: View, write: TracedOperation) -> str:
+    model = view.model
+    if dollars(write.key, (write.value or b"",)) == 0:
+        return f"The card is empty. A write now loads it with ${LOAD}."
+    has_siblings = any(len(values_on(model, node, write.key)) > 1 for node in running(model))
+    can_merge = has_siblings and view.stage.contexts and not model.groups
+    return "g reads the siblings. Then w merges them." if can_merge else ""
+
+
+def _after_an_error(view: View, op: TracedOperation) -> str:
+    """Name a key only if a cut or a missing server explains the error."""
+    model = view.model
     replicas = replicas_of(model, op.key)
     members = replicas or [node.node for node in view.nodes]
     reached = [node for node in running(model) if node in model.side_of(op.via)]

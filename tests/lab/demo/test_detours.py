@@ -33,6 +33,20 @@ def test_an_open_question_stays_during_a_detour_and_a_picture_is_none():
     assert "Can she here?" in screen
 
 
+def test_the_read_that_goes_back_in_time_is_not_blamed_on_the_clock():
+    with open_demo(5) as keys:
+        assert "Butter: back in time!" in keys.press("j 1 1 right")
+        screen = keys.press("g")
+    assert "The last write got no ok." in screen
+    assert "1 old · 1 lost" in screen
+
+
+def test_a_long_notice_takes_the_room_of_the_next_key():
+    with open_demo(5) as keys:
+        assert "h (heal) doesn't work now: the network is fine." in keys.press("h")
+        assert "the network has no two sides." in keys.press("O")
+
+
 @pytest.mark.parametrize("chapter", [6, 8])
 def test_ann_goes_on_with_the_context_of_the_script(chapter):
     with open_demo(chapter) as keys:
