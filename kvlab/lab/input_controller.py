@@ -165,7 +165,7 @@ class Controls:
         if config is self._config:
             return
         is_other_choice = config.stage == before.config.stage and config.choice != before.config.choice
-        self._other_choice = before if is_other_choice else None
+        self._other_choice = before if is_other_choice and not self.driver.fixed else None  # not in a demo
         self._config, self.selection = config, Selection()
         self._code = SourceReader(config, self.begin, self._redraw)
         self._lines_before = self.runner.lines_begun

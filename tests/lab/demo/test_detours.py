@@ -142,3 +142,8 @@ def hold_against_the_events(keys):
     facts.op = film.news.op if isinstance(film.news, e.OpStarted | e.OpEnded) else ""
     facts.key = facts.start.key if facts.op else film.key
     assert not objection(facts, sentence), keys.lines
+
+
+def test_a_demo_does_not_compare_the_counts_of_two_different_scripts():
+    with open_demo(2) as keys:
+        assert "5 answered · 0 refused" in keys.press("j 1 0 right w")
