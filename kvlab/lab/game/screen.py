@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
+import asyncio
 import time
+from collections.abc import Callable
 from typing import Any, ClassVar
 
 from textual import events as ui
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.screen import Screen
-from textual.timer import Timer
 
 from kvlab.debugger.view_model import Menu
 from kvlab.game.defense.controller import STOP
@@ -82,7 +83,7 @@ class GameScreen(Screen[str]):
         self._view = levels.view()
         self._at = cursor.start(self._view)  # the id that Enter would choose
         self._autoplay = Autoplay(is_on=animate)
-        self._timer: Timer | None = None  # for the next step of a replay or a search
+        self._timer: asyncio.TimerHandle | None = None  # for the next step of a replay or a search
         # In the book, Enter has led you here. It must not make a move for you.
         self._waits = in_book and self._view.phase == "playing"
         self._notice = ""
@@ -90,7 +91,7 @@ class GameScreen(Screen[str]):
         self._code_top: int | None = None  # None until you scroll
         self._clicked = ""  # the id under the last click
         self._canvas = LabCanvas()
-        self._preparing: Timer | None = None
+        self._preparing: asyncio.TimerHandle | None = None
         self._drawn: Drawn | None = None
 
     def compose(self) -> ComposeResult:
@@ -108,6 +109,8 @@ class GameScreen(Screen[str]):
             self._show_news()
 
     def on_unmount(self) -> None:
+        for timer in filter(None, (self._timer, self._preparing)):
+            timer.cancel()
         if isinstance(self.levels, Levels):
             self.levels.keep()
 
@@ -182,9 +185,13 @@ class GameScreen(Screen[str]):
     def _schedule(self) -> None:
         """Set the timer for what goes on by itself. A search takes small steps, so keys get their turn."""
         if self._timer is not None:
-            self._timer.stop()
+            self._timer.cancel()
         delay_s = SEARCH_AFTER_S if self._view.phase == "searching" else self._autoplay.delay_s(self._view)
-        self._timer = None if delay_s is None else self.set_timer(delay_s, self._go_on)
+        self._timer = None if delay_s is None else self._after(delay_s, self._go_on)
+
+    def _after(self, delay_s: float, do: Callable[[], None]) -> asyncio.TimerHandle:
+        """Textual's `set_timer` never fires if a busy machine needs longer than the delay to start it."""
+        return asyncio.get_running_loop().call_later(delay_s, self.call_next, do)
 
     def _go_on(self) -> None:
         if self._view.phase == "searching":
@@ -235,8 +242,8 @@ class GameScreen(Screen[str]):
 
     def _prepare_soon(self) -> None:
         if self._preparing is not None:
-            self._preparing.stop()
-        self._preparing = self.set_timer(PREPARE_AFTER_S, self._prepare)
+            self._preparing.cancel()
+        self._preparing = self._after(PREPARE_AFTER_S, self._prepare)
 
     def _prepare(self) -> None:
         self.levels.prepare()

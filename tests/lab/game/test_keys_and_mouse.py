@@ -2,7 +2,9 @@
 
 import asyncio
 import sys
+import time
 from contextlib import closing
+from itertools import count
 
 import pytest
 from msgspec.structs import replace
@@ -105,6 +107,18 @@ def test_enter_doesnt_repeat_an_attack_that_has_worked_and_asks_before_it_skips(
             await shows(pilot, app, words)
             await pilot.press("enter")
         assert app.return_value == "skip"
+
+    game(2, play)
+
+
+@pytest.mark.long
+def test_the_search_goes_on_if_a_busy_machine_interrupts_the_start_of_a_timer(monkeypatch):
+    delays_s = count(step=0.002)  # between any two looks at the clock
+    monkeypatch.setattr("textual._time.get_time", lambda: time.perf_counter() + next(delays_s))
+
+    async def play(pilot, app):
+        await pilot.press(*digits(2), "enter")
+        await shows(pilot, app, "How kvlab tested it")
 
     game(2, play)
 
