@@ -49,13 +49,15 @@ FILES = {  # our file of a chapter, and edits
     "drops_hints": (8, {"await self.call(peer, self.keep, key, self.disk[key])": "pass"}),
     "five_only": (5, {"def __init__(self):": "def __init__(self):\n        assert len(self.nodes) == 5"}),
 }
+WRONG = ("needs_one", "different_rings", "drops_hints")
+"""These may miss a write that got an ok."""
 
 
 class Skeptic(Reader):
     """A reader who checks each frame's sentence, and after each line all pictures of the lab and the site."""
 
-    def __init__(self, path, calls):
-        self.calls, self.used = calls, set()
+    def __init__(self, path, calls, *, is_wrong):
+        self.calls, self.used, self.is_wrong = calls, set(), is_wrong
         super().__init__(declared(path), nodes=5, timeout_ms=200)
 
     def start(self, config):
@@ -75,7 +77,7 @@ class Skeptic(Reader):
         self.run.watchers.append(note)
         self.facts, show = DesignFacts(self.model.config, log, lives, self.calls), self.film.show
         self.film.show = lambda event: (self.facts.take(event), show(event))
-        self.checked = None
+        self.facts.may_break_promises, self.checked = self.is_wrong, None
 
     def look(self, text):
         film, facts = self.film, self.facts
@@ -159,7 +161,8 @@ def skeptic(tmp_path, monkeypatch):
     def reader(name):
         calls.clear()
         (folder := tmp_path / str(len(readers))).mkdir()
-        readers.append(Skeptic(edited(*FILES[name], folder) if FILES[name] else example(name), calls))
+        path = edited(*FILES[name], folder) if FILES[name] else example(name)
+        readers.append(Skeptic(path, calls, is_wrong=name in WRONG))
         return readers[-1]
 
     return reader
