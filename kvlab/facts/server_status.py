@@ -25,6 +25,7 @@ class Server(msgspec.Struct, frozen=True, kw_only=True):
     copy: Copy | None  # with its timestamp or clock, in stages that have them
     standing: Standing
     old: bool  # a later write has replaced one of its values
+    is_partly_old: bool  # but another one is a sibling that stays
     known: bool  # False: it may have the key, but hasn't reported it, or the model has forgotten it
     hints: tuple[KeptHint, ...]
     had: tuple[bytes, ...]  # under the key. With `durable`, its disk still has all this
@@ -71,6 +72,7 @@ def server_of(model: Model, copies: KeyCopies, node: TracedNode) -> Server:
         copy=mine.copy,
         standing=mine.standing,
         old=mine.old,
+        is_partly_old=mine.old and not set(mine.values).isdisjoint(copies.values),
         known=mine.known,
         hints=tuple(model.kept_hints.get(name, {}).values()),
         had=had.values(copies.key),

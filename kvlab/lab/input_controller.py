@@ -343,7 +343,8 @@ class Controls:
         """Return whether an action doesn't work now, and say why."""
         if refusal := action.refusal(self.view()):
             key = self.theme.key(action.shown_key or action.key)
-            self.say(f"{key} ({action.label}) doesn't work now: {refusal}.")
+            name = key if key == action.label else f"{key} ({action.label})"
+            self.say(f"{name} doesn't work now: {refusal}.")
         return bool(refusal)
 
     def _do(self, action: Action) -> None:

@@ -110,7 +110,7 @@ def test_a_refusal_names_the_key_that_helps(stage, pressed, advice):
         (
             5,
             ["partition n2 | others", "put cart:42 eggs via n3", "heal", "get cart:42 via n2 r=1"],
-            "The read has repaired an old copy. g reads again.",
+            "The read has repaired a copy. g reads again.",
         ),
     ],
 )
@@ -126,6 +126,21 @@ def test_a_read_names_the_answers_that_counted_and_a_request_its_own_quorum():
         screen = keys.press("V 2 g")
     assert "N=3 R=2 via n2" in screen
     assert re.search(r"3 of 3 answered \(n2 and n\d counted\)", screen)
+
+
+def test_the_death_of_the_only_copy_is_no_comfort_and_no_read_helps():
+    with open_lab(5, w=1) as keys:
+        keys.type("partition n3 | others", "put cart:42 eggs via n3")
+        assert "n3 is dead. [eggs] got an ok, but no server has it now." in keys.press("k 3")
+        screen = keys.press("h r 3 V 3 g")
+    assert "is lost" in screen
+    assert "g reads again" not in screen
+
+
+def test_a_copy_with_a_replaced_sibling_and_a_new_one_is_only_partly_old():
+    with open_lab(6) as keys:
+        screen = keys.press("p O W W w c w")
+    assert (screen.count("partly old"), screen.count("old copy")) == (2, 0)
 
 
 def test_a_read_of_one_value_gets_no_advice():
@@ -205,3 +220,4 @@ def test_the_first_page_of_help_has_the_chapters_own_keys(stage, rows):
     with open_lab(stage) as keys:
         screen = keys.press("question_mark")
         assert ("X Start over" in screen, "W R Change" in screen) == rows
+        assert ("o See the ring" in screen) == (stage > 2)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from kvlab.config_check import waits_for_disk
+from kvlab.copies import Key
 from kvlab.facts.ring import last_moves
 from kvlab.facts.server_phrases import names, they
 from kvlab.facts.stale_replicas import copies_of, replicas_of, values_on
@@ -161,6 +162,8 @@ def _killed(film: Film, node: NodeId) -> str:
         return f"{start}. Every write that {node} confirmed is still on its disk."
     if film.stage.ring and not had.values(film.key) and set(dead).isdisjoint(replicas_of(model, film.key)):
         return f"{start}, but {cart} belongs on other servers."
+    if left and (gone := _gone_with(model, node, film.key)) is not None:
+        return f"{start}. {bracketed(gone)} got an ok, but no server has it now."
     if left:
         return f"{start}, but {they(left, 'still has', 'still have')} a copy of {cart}."
     if had.values(film.key) and all(
@@ -168,6 +171,16 @@ def _killed(film: Film, node: NodeId) -> str:
     ):
         return f"{start}. {cart} was only in memory, and no other server has a copy."
     return f"{start}, and all that {node} had in its memory is gone."
+
+
+def _gone_with(model: Model, node: NodeId, key: Key) -> bytes | None:
+    """Return the value of the key's last write, if that got an ok, and only this dead server had it."""
+    writes = (op for op in reversed(model.operations.values()) if op.key == key and op.kind != "get")
+    last = next(writes, None)
+    if last is None or last.outcome != "ok" or last.value not in model.had[node].values(key):
+        return None
+    is_gone = all(one.known and last.value not in one.values for one in copies_of(model, key).stored)
+    return last.value if is_gone else None
 
 
 def _started(film: Film, node: NodeId) -> str:

@@ -166,7 +166,9 @@ def _note(scene: Scene, server: Server, width: int) -> Line:
             Span(first_that_fits(width, "stand-in" if scene.design.extra.stand_in else "no replica"), NOTE)
         ]
     if server.old:
-        return [Span(first_that_fits(width, "old copy", "old"), BAD)]
+        return [
+            Span(first_that_fits(width, "partly old" if server.is_partly_old else "old copy", "old"), BAD)
+        ]
     mark = "" if server.state == "down" or scene.design else scene.marks.get(server.name, "")
     return [Span(first_that_fits(width, mark), TEXT)]
 

@@ -309,7 +309,9 @@ def _ignored(server: Server, scene: Scene) -> str:
 
 
 def _troubles(server: Server, scene: Scene, width: int) -> Iterator[Ranked]:
-    if server.old:
+    if server.is_partly_old:
+        yield from ranked_text(1, width, BAD, "partly old", "old", bold=True)
+    elif server.old:
         yield from ranked_text(1, width, BAD, "old copy", "old", bold=True)
     for gone in scene.gone_from(server):
         if server.values and gone.why == "overwritten" and gone.key == scene.key:

@@ -25,7 +25,8 @@ def advice_after(view: View, op: TracedOperation | None) -> str:
 
 def _after_a_read(view: View, read: TracedOperation) -> str:
     if read.anomaly is not None:
-        return "The read has repaired an old copy. g reads again." if read.repaired() else ""
+        may_help = read.repaired() and not read.anomaly.is_lost
+        return "The read has repaired a copy. g reads again." if may_help else ""
     if len(read.values) > 1:
         return "w merges them, and writes the result." if client(read) == view.customers.active else ""
     writes = (

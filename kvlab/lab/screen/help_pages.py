@@ -84,7 +84,7 @@ def _first(canvas: Canvas, view: View) -> None:
     also = IN_A_DEMO if view.narration else IN_A_REPLAY if view.moment.kind == "replay" else IN_THE_LAB
     also = also if view.design is None else WITH_A_DESIGN
     also = (RESIZE, *also) if view.design is not None and view.stage.resizes else also
-    also = (*_of_the_stage(view), *also)
+    also = (*_of_the_stage(view), *(row for row in also if row[0] != "o" or actions.pictures_of(view.stage)))
     spare = canvas.height - 1 - len(rows) - len(also)
     top, gap = int(spare > 1), int(spare > 0)
     also = also[: canvas.height - 1 - len(rows)]  # the next page has all keys

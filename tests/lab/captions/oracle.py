@@ -453,6 +453,10 @@ RULES = {
     rf"{KEY} belongs on other servers": lambda f, key: not f.in_state("down") & set(f.replicas(key_of(key))),
     rf"{NODES} still {HAS} a copy of {KEY}":
         lambda f, nodes, key: key_of(key) == f.key and among(nodes, f.holders()),
+    r"(\[[^]]+\]) got an ok, but no server has it now":
+        lambda f, text: not f.holders(*values(text)) and any(
+            f.ever(e.OpEnded, op=one.op, outcome="ok")
+            for one in f.ever(e.OpStarted, key=f.key) if {one.value} == values(text)),
     rf"{KEY} was only in memory":
         lambda f, key: not f.config.durable and not f.holders() and f.ever(e.Stored, key=key_of(key)),
     rf"{NODE} is back, (?:but empty|and has (\d+) keys?)":

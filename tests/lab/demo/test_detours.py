@@ -66,9 +66,7 @@ def test_the_customers_keys_wait_for_a_step_that_runs():
     with open_demo(2) as keys:
         keys.press("right right")
         screen = keys.do(lambda: (keys.controls.press("right"), keys.controls.press("w", "w")))
-        assert (
-            "w (write) doesn't work now: this step is still running" in keys.controls.runner.notices.kept[0]
-        )
+        assert "w (write) doesn't work now: this step still acts" in keys.controls.runner.notices.kept[0]
     assert "This step failed" not in screen
 
 
