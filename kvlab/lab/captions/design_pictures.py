@@ -39,8 +39,10 @@ def after_request(model: Model, op: TracedOperation) -> str:
     """Describe a request that has got an ok, if the picture shows more than its result. Otherwise, ""."""
     result = f"{client(op)} gets {contents(op.values)}." if op.kind == "get" else f"{client(op)} hears ok."
     if model.shown.what == "quorum":
-        overlap = sentences.of_overlap(quorums.overlap_of(model, op.key)) if op.kind == "get" else ""
-        return _both(result, overlap or sentences.of_answers(quorums.group_of(op)))
+        overlap = quorums.overlap_of(model, op.key)
+        is_last_read = overlap.read is not None and overlap.read.op.op == op.op
+        said = sentences.of_overlap(overlap) if is_last_read else ""
+        return _both(result, said or sentences.of_answers(quorums.group_of(op)))
     if model.shown.what == "clocks":
         return _both(result, sentences.of_versions(op.key, saved_versions(model, copies_of(model, op.key))))
     return ""

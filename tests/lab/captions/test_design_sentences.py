@@ -205,6 +205,15 @@ def test_each_sentence_of_a_random_day_is_true(skeptic, name, seed):
     assert len(set(reader.said)) > 3
 
 
+def test_a_read_is_not_described_with_the_answers_of_a_later_one(skeptic):
+    with skeptic("one_owner") as reader:
+        for line in ("put cart:42 v1", "show quorum"):
+            reader.begin(line, 100)
+        reader.begin("get cart:42 via n3", 2)
+        reader.begin("get cart:42 via n2 as ben", 100)
+    assert "Ann gets v1. 1 of 1 answered `fetch` (1 needed)." in reader.said
+
+
 MILK, TWO_DEAD = "put cart:42 milk", "kill n2; kill n4; wait 2s"
 FLOOD = "load 500/s for 300ms fill=order:"
 DAYS = [  # on each of these files, lines that lead to rare sentences
