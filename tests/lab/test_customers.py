@@ -221,3 +221,22 @@ def test_the_first_page_of_help_has_the_chapters_own_keys(stage, rows):
         screen = keys.press("question_mark")
         assert ("X Start over" in screen, "W R Change" in screen) == rows
         assert ("o See the ring" in screen) == (stage > 2)
+
+
+def test_a_read_that_finds_the_write_without_an_ok_gets_no_excuse():
+    with open_lab(2) as keys:
+        screen = keys.type("partition n1 | n2 n3", "put cart:42 eggs via n2", "get cart:42 via n2")
+    assert "Ann gets eggs" in screen
+    assert "may miss it" not in screen
+
+
+def test_an_error_that_no_cut_and_no_dead_replica_explains_gets_no_advice():
+    with open_lab(5) as keys:
+        screen = keys.type("kill n5", "lose n3 100%", "put cart:42 eggs via n3")
+    assert "gets no ok" in screen
+    assert "restarts a server" not in screen
+
+
+def test_stand_ins_count_toward_the_quorum_that_the_advice_names():
+    with open_lab(8, w=3) as keys:
+        assert "Press W twice, for W = 2." in keys.press("p w")

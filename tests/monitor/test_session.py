@@ -300,3 +300,17 @@ def test_real_nodes_get_the_mark_until_a_redis_client_writes_the_key():
     first, last = asyncio.run(play())
     assert (first.old, first.is_complete) == (1, True)
     assert (last.old, last.is_complete) == (1, False)
+
+
+def test_a_value_that_events_shorten_is_never_called_lost():
+    long_bread = f"put cart:42 {'b' * (e.PREVIEW + 1)} via {SECOND}"
+    _, tally = played(5, MILK, CUT, long_bread, READ, r=1)
+    assert (tally.old, tally.lost) == (1, 0)
+
+
+def test_a_write_after_a_long_calm_still_gets_time_to_spread(tmp_path):
+    puts_off = "self.spawn(self.later, key, value)\n\n    async def later(self, key, value):\n        "
+    edit = "await self.ask(W,", f"{puts_off}await self.sleep(5000)\n        await self.ask(W,"
+    sentence, tally = played(saved(tmp_path, 5, *edit, name="mine.py"), "wait 40s", MILK, f"{READ} as ben")
+    assert sentence.endswith("Your file may take time to catch up.")
+    assert (tally.old, tally.lost) == (1, 0)

@@ -32,6 +32,7 @@ def test_shop_shows_the_last_key_on_each_server_and_phone():
     found = start(put("eggs", key="other"), put("milk bread"), on("n3", "kill"))
     assert stored(found) == {"n1": [], "n2": ["milk bread"], "n3": ["milk bread"]}
     assert [server["up"] for server in found["shop"]["servers"].values()] == [True, True, False]
+    assert not any(server.get("unknown") for server in found["shop"]["servers"].values())
     assert (screen(found, "Ann"), screen(found, "Ben")) == (("milk bread", "✓ saved"), ("", ""))
     found = act(get("n2", "other"))
     assert (screen(found, "Ann"), screen(found, "Ben")) == (("eggs", "✓ saved"), ("eggs", "✓ read"))
