@@ -161,3 +161,10 @@ def test_each_step_has_a_row_and_starts_as_many_nodes_as_its_task(saved):
 
 def test_each_step_leaves_room_for_its_number_in_80_columns():
     assert max(len(step.text) for tour in CHAPTER_TOURS.values() for step in tour.steps) <= 60
+
+
+def test_a_file_that_stores_nothing_is_not_praised_for_its_speed(saved):
+    text = printed(
+        saved(5, edit=("await self.ask(W, self.keep, key, (self.now(), value))", "pass")), presses=8
+    )
+    assert "Held: nothing. Broke: three copies" in text

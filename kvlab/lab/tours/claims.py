@@ -64,6 +64,20 @@ def ends(kind: str, *outcomes: str, at_once: bool = False) -> Test:
     return holds
 
 
+def is_no_empty_ok(kind: str) -> Test:
+    """The last request of this kind has stored or found something, or got no ok. To do nothing is quick."""
+
+    def holds(model: Model) -> bool:
+        op = _last(model, kind)
+        return op is None or op.outcome != "ok" or bool(op.values if kind == "get" else op.stored_on())
+
+    return holds
+
+
+def gets_an_ok(name: str, check: str, kind: str, *, at_once: bool = True) -> Claim:
+    return Claim(name, check, ends(kind, "ok", at_once=at_once), is_no_empty_ok(kind))
+
+
 def finds(*values: bytes) -> Test:
     """The last read has found these values, in any order."""
 
