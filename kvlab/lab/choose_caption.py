@@ -5,6 +5,7 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from kvlab.lab.captions.background_events import starting
+from kvlab.lab.captions.own_code_errors import first_error
 from kvlab.lab.captions.scene_caption import repair_advice, sentence
 from kvlab.lab.drivers.seek_targets import Moment
 from kvlab.lab.picture.animation import Film
@@ -12,6 +13,7 @@ from kvlab.lab.screen.advice import advice_after
 from kvlab.lab.tabs.view_model import Caption, View
 from kvlab.lab.tour_runner import TourRunner
 from kvlab.lab.tours.tour import NO_TOUR, Offer
+from kvlab.trace.events import Shown
 
 
 def caption_of(view: View, film: Film, touring: TourRunner) -> Caption:
@@ -32,7 +34,8 @@ def caption_of(view: View, film: Film, touring: TourRunner) -> Caption:
     if touring.runner.visiting:
         return Caption(said, "Go back to your own cluster.", "come_back")
     if advice := repair_advice(view.model):
-        return Caption(said, advice)
+        is_about_a_picture = isinstance(film.news, Shown)  # then "Fix it" wouldn't say what
+        return Caption(first_error(view.model) if is_about_a_picture else said, advice)
     usual = (
         Caption(said, NO_TOUR) if view.has_data_dir else _of_offer(touring.offer(), said, touring.has_checked)
     )

@@ -168,3 +168,8 @@ def test_a_file_that_stores_nothing_is_not_praised_for_its_speed(saved):
         saved(5, edit=("await self.ask(W, self.keep, key, (self.now(), value))", "pass")), presses=8
     )
     assert "Held: nothing. Broke: three copies" in text
+
+
+def test_an_error_in_the_first_write_is_named_below_the_chapters_picture(saved):
+    with open_lab(saved(5, edit=("(self.now(), value)", "(self.now(), valeu)"))) as keys:
+        assert re.search(r"line \d+: NameError: name 'valeu' is not defined.* Fix it", keys.screen)

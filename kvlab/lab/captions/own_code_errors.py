@@ -37,6 +37,11 @@ def raised(fault: NodeFault) -> str:
     return fitted(f"{node} raised {error}. That's a bug in the code, not bad luck.", f"{node} raised {error}")
 
 
+def first_error(model: Model) -> str:
+    """Name the error that `repair_advice` is about."""
+    return next((raised(fault) for fault in _faults(model)), "")
+
+
 def repair_advice(model: Model) -> str:
     """Say in one line how to fix the reader's code, or "" if it hasn't failed."""
     if not (faults := _faults(model)):
