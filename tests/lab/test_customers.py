@@ -138,9 +138,14 @@ def test_the_death_of_the_only_copy_is_no_comfort_and_no_read_helps():
 
 
 def test_a_copy_with_a_replaced_sibling_and_a_new_one_is_only_partly_old():
-    with open_lab(6) as keys:
+    with open_lab(6, (120, 40)) as keys:
         screen = keys.press("p O W W w c w")
     assert (screen.count("partly old"), screen.count("old copy")) == (2, 0)
+
+
+def test_two_siblings_on_a_small_card_do_not_look_like_one_cart():
+    with open_lab(6) as keys:
+        assert keys.press("p O W W w c w").count("and also") == 2
 
 
 def test_a_read_of_one_value_gets_no_advice():

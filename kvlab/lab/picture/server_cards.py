@@ -310,7 +310,7 @@ def _ignored(server: Server, scene: Scene) -> str:
 
 def _troubles(server: Server, scene: Scene, width: int) -> Iterator[Ranked]:
     if server.is_partly_old:
-        yield from ranked_text(1, width, BAD, "partly old", "old", bold=True)
+        yield from ranked_text(4, width, BAD, "partly old", "old", bold=True)
     elif server.old:
         yield from ranked_text(1, width, BAD, "old copy", "old", bold=True)
     for gone in scene.gone_from(server):
