@@ -224,6 +224,11 @@ class Model:
         """Return the servers on this one's side of a cut, dead or alive. Without a cut, that's all."""
         return [*next((group for group in self.groups if node in group), self.nodes)]
 
+    def last_write(self, key: bytes) -> TracedOperation | None:
+        """Return the last put or delete of this key that hasn't failed."""
+        writes = (op for op in reversed(self.operations.values()) if op.key == key and op.kind != "get")
+        return next((op for op in writes if op.outcome != "failed"), None)
+
     def client_of(self, op: OpId, client: str) -> str:
         """Return who has asked. With `chance=named`, an operation's name stands in for its client's."""
         return client or (op if self.config.chance == "named" and "." not in op else "")

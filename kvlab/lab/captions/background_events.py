@@ -175,8 +175,7 @@ def _killed(film: Film, node: NodeId) -> str:
 
 def _gone_with(model: Model, node: NodeId, key: Key) -> bytes | None:
     """Return the value of the key's last write, if that got an ok, and only this dead server had it."""
-    writes = (op for op in reversed(model.operations.values()) if op.key == key and op.kind != "get")
-    last = next(writes, None)
+    last = model.last_write(key)
     if last is None or last.outcome != "ok" or last.value not in model.had[node].values(key):
         return None
     is_gone = all(one.known and last.value not in one.values for one in copies_of(model, key).stored)

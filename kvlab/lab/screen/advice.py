@@ -29,10 +29,7 @@ def _after_a_read(view: View, read: TracedOperation) -> str:
         return "The read has repaired a copy. g reads again." if may_help else ""
     if len(read.values) > 1:
         return "w merges them, and writes the result." if client(read) == view.customers.active else ""
-    writes = (
-        op for op in reversed(view.model.operations.values()) if op.key == read.key and op.kind != "get"
-    )
-    last = next((op for op in writes if op.outcome != "failed"), None)
+    last = view.model.last_write(read.key)
     if last is not None and last.outcome == "unknown" and last.stored_on() and last.value not in read.values:
         return "The last write got no ok. A read may miss it, and doesn't count as old."
     return ""
