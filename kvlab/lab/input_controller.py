@@ -28,8 +28,8 @@ from kvlab.lab.drawing.server_clicks import click_on, clicked_server
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.drivers.base import Driver
 from kvlab.lab.drivers.customers import Customers
-from kvlab.lab.keys.customers import CustomerKeys
-from kvlab.lab.keys.time import TimeKeys
+from kvlab.lab.key_handlers.customers import CustomerKeys
+from kvlab.lab.key_handlers.playback import PlaybackKeys
 from kvlab.lab.picture.scene import Scene, scene_of
 from kvlab.lab.prompts import NumberPrompt, SidesPrompt, TextPrompt
 from kvlab.lab.screen import help_pages, panels
@@ -107,8 +107,11 @@ class Controls:
             "event_before": lambda: self.selection.move_event(self.view(), -1),
             "event_after": lambda: self.selection.move_event(self.view(), 1),
         }
-        self._customer_keys, self._time_keys = CustomerKeys(runner, self.view, self._ask), TimeKeys(runner)
-        self.handlers |= self._customer_keys.handlers | self._time_keys.handlers
+        self._customer_keys, self._playback_keys = (
+            CustomerKeys(runner, self.view, self._ask),
+            PlaybackKeys(runner),
+        )
+        self.handlers |= self._customer_keys.handlers | self._playback_keys.handlers
 
     @property
     def customers(self) -> Customers:
@@ -427,7 +430,7 @@ class Controls:
                 if first == "help":
                     self._read(actions.lab_page() if rest.strip() == "lab" else help_on(rest.strip()))
                 elif first == "goto":
-                    self._time_keys.look(partial(self.driver.go_to, rest))
+                    self._playback_keys.look(partial(self.driver.go_to, rest))
                 elif action := actions.find_word(" ".join(text.split()), self.driver.model.shown.what):
                     self.act(action.name)
                 else:
@@ -502,7 +505,7 @@ class Controls:
         """Choose another operation. The panels all show one moment, so for them, go to its time."""
         if self.has_panels:
             self.selection.event = -1
-            self._time_keys.look(self.driver.earlier_request if by < 0 else self.driver.later_request)
+            self._playback_keys.look(self.driver.earlier_request if by < 0 else self.driver.later_request)
         else:
             self.selection.move_op(self.view(), by)
 

@@ -1,4 +1,4 @@
-"""TimeKeys: what the keys do that stop time, move in the log, or change the speed."""
+"""PlaybackKeys: what the keys do that stop time, move in the log, or change the speed."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from functools import partial
 from kvlab.lab.cluster_lifecycle import Runner
 
 
-class TimeKeys:
+class PlaybackKeys:
     """Each key asks the runner for its driver, because a fresh cluster has another one."""
 
     def __init__(self, runner: Runner) -> None:
