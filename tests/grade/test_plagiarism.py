@@ -7,6 +7,8 @@ from unittest.mock import patch
 import pytest
 
 from kvlab.course.exercise_interface import exercise, mydb, solution_file
+from kvlab.course.mydb.solutions import solution_text
+from kvlab.course.mydb.task import task
 from kvlab.course.projects.run_checks import run_checks
 from kvlab.design.examples import example
 from kvlab.grade.output.similarity_report import NAMES_MAX, not_compared
@@ -175,10 +177,28 @@ def test_disguised_solution_matches_ours(key):
     assert pairs(key, {"ann": with_all_disguises(ours(key))}) == [("ann", key)]
 
 
-def test_most_lines_of_the_tips_with_one_method_of_your_own_are_no_match():
-    own_get = ours("mydb-3").replace("(value,) = answers.values()", "value = next(iter(answers.values()))")
-    assert own_get != ours("mydb-3")
-    assert pairs("mydb-3", {"ann": own_get}) == []
+@pytest.mark.parametrize(
+    ("key", "before", "after"),
+    [
+        ("mydb-3", "(value,) = answers.values()", "value = next(iter(answers.values()))"),
+        ("mydb-5", "_, value = newest\n        return value", "return newest[1]"),
+        ("mydb-7", "self.beats[self.me] += 1", "self.count()"),
+    ],
+)
+def test_solution_with_one_changed_statement_is_similar_to_ours(grade, key, before, after):
+    piece = exercise(key).piece
+    graded(grade, {f"ann/{piece}": ours(key).replace(before, after)}, key)
+    note = (
+        rf"{piece} is similar to kvlab's solution of {key} \(9\d%\). All last tips together show most of it"
+    )
+    assert re.fullmatch(note, notes()["ann"])
+
+
+def test_most_lines_of_the_tips_without_one_method_are_no_match():
+    *_, nearly_all, _, _ = dict.fromkeys(
+        solution_text(6, done + 1) for done in range(len(task(6).milestones))
+    )
+    assert pairs("mydb-6", {"ann": nearly_all}) == []
 
 
 def test_our_file_of_a_later_chapter_matches_too():

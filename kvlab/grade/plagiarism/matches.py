@@ -24,6 +24,8 @@ TOKENS_MIN = 55
 """The least own code of a file that we compare: about six lines. Less is often equal by chance."""
 SHARE_MIN = 0.75
 """How much of one file's own code the other one must have too."""
+TOKENS_MISSING_MAX = 20
+"""The most tokens of our solution that a copy of it may lack: about one long statement."""
 FILES_PER_FINGERPRINT = 10
 """The most files that the index keeps for one fingerprint. An idiom that all use needn't lead to all."""
 CANDIDATES = 5
@@ -153,14 +155,19 @@ def _with_later_steps(of: Exercise) -> list[Exercise]:
 
 
 def _is_solution(document: Document, solution: Document) -> bool:
-    """Return whether a file has all of our solution, and little else. Some of it may come from the tips."""
+    """Return whether a file has nearly all of our solution, and little else. The tips show its lines too."""
     match = Match(document, solution)
     if match.is_exact:
         return True
     if match.may_be_chance or min(match.shares) < SHARE_MIN:
         return False
     theirs = token_sequences(document.text)
-    return all(any(_kinds(ours) <= _kinds(one) for one in theirs) for ours in token_sequences(solution.text))
+    return sum(_missing(ours, theirs) for ours in token_sequences(solution.text)) <= TOKENS_MISSING_MAX
+
+
+def _missing(function: Sequence[Token], others: Sequence[Sequence[Token]]) -> int:
+    """Return how many tokens of a function the closest of the others lacks."""
+    return min((_kinds(function) - _kinds(other)).total() for other in others)
 
 
 def _kinds(tokens: Sequence[Token]) -> Counter[str]:
