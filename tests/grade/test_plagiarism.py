@@ -106,6 +106,32 @@ def test_order_of_simple_lines_and_a_name_that_is_used_once_dont_count(first, se
     assert (one == other) is is_same
 
 
+@pytest.mark.parametrize(
+    "code",
+    [
+        "def f(NAME):\n    return len(NAME) + NAME",
+        "def f(a):\n    for NAME in a:\n        a.pop(NAME)",
+        "def f(a):\n    try: a.pop()\n    except KeyError as NAME: return NAME",
+        "def f(NAME):\n    return NAME + NAME\ndef g(a):\n    return max(a)",
+        "def f(a):\n    return max(a, key=lambda NAME: -NAME)",
+        "def f(a):\n    return max([NAME for NAME in a])",
+        "def f(NAME):\n    return lambda: NAME",
+        "def NAME(a):\n    return -a\ndef f(a):\n    return NAME(a)",
+        "from bisect import bisect as NAME\ndef f(a):\n    return NAME(a)",
+        "class A:\n    def NAME(self, a):\n        return max(a)",
+    ],
+)
+def test_variable_that_is_named_like_a_builtin_is_a_name_like_any_other(code):
+    assert kinds(code.replace("NAME", "max")) == kinds(code.replace("NAME", "mine"))
+
+
+@pytest.mark.parametrize(("name", "is_same"), [("items", True), ("store", False)])
+def test_attribute_of_your_node_may_be_named_like_a_method_of_a_dict(name, is_same):
+    code = "class A:\n    def f(me, a):\n        return me.NAME(a.items())"
+    assert (kinds(code.replace("NAME", name)) == kinds(code.replace("NAME", "mine"))) is is_same
+    assert ".items" in kinds(code)[0]
+
+
 def test_a_run_of_enough_equal_tokens_shares_a_fingerprint_wherever_it_stands():
     words = [f"w{number}" for number in range(100)]
     whole = fingerprints(token_sequences(" ".join(words).encode()))

@@ -6,20 +6,16 @@ assignments and calls are sorted, so their order doesn't matter.
 """
 
 import ast
-import builtins
 from collections.abc import Iterator
 from dataclasses import dataclass
 from itertools import chain, groupby
 
-from kvlab.design.node import Node
 from kvlab.grade.plagiarism.normalize import normalized
+from kvlab.grade.plagiarism.own_names import BUILTINS, NODE_ATTRIBUTES, rename_attributes, rename_variables
 from kvlab.grade.similarity import UNREADABLE, parsed
 from kvlab.text.textfile import text_of
 
-_FIXED_NAMES = frozenset(dir(builtins))
-_FIXED_ATTRIBUTES = frozenset(
-    [*Node.__annotations__, *(name for kind in (Node, dict, list, set, str, bytes) for name in dir(kind))]
-)
+_FIXED_ATTRIBUTES = NODE_ATTRIBUTES.union(*map(dir, (dict, list, set, str, bytes)))
 _LEFT_OUT = ("annotation", "returns", "type_params", "ctx")
 _SIMPLE = (ast.Assign, ast.AnnAssign, ast.AugAssign, ast.Expr)
 
@@ -39,7 +35,9 @@ def token_sequences(text: bytes) -> list[list[Token]]:
     """
     try:
         tree = parsed(text)
-        return [list(_tokens(part, part.lineno)) for part in _parts(normalized(tree).body)]
+        rename_variables(tree)  # before the imports go, which bind names too
+        rename_attributes(normalized(tree))
+        return [list(_tokens(part, part.lineno)) for part in _parts(tree.body)]
     except UNREADABLE:
         lines = enumerate(source_lines(text), start=1)
         return [[Token(word, number) for number, line in lines for word in line.split()]]
@@ -78,7 +76,7 @@ def _children(node: ast.AST) -> Iterator[ast.AST]:
 
 def _kind(node: ast.AST) -> str:
     match node:
-        case ast.Name(id=name) if name in _FIXED_NAMES:
+        case ast.Name(id=name) if name in BUILTINS:
             return name
         case ast.Attribute(attr=name) if name in _FIXED_ATTRIBUTES:
             return f".{name}"
