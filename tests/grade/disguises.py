@@ -2,7 +2,7 @@
 
 import ast
 import builtins
-from itertools import count
+from itertools import count, cycle
 from pathlib import Path
 
 import kvlab
@@ -65,6 +65,14 @@ def with_prints(code):
     return with_a_line_in_each_function(code, "print('here', 1)")
 
 
+def with_debug_output(code):
+    """Add a line before each statement of each function."""
+    tree, lines = ast.parse(code), cycle(ast.parse("if DEBUG: print('here')\nlogging.debug('here')").body)
+    for node in [one for one in ast.walk(tree) if isinstance(one, FUNCTIONS)]:
+        node.body = [line for old in node.body for line in (next(lines), old)]
+    return f"import logging\nDEBUG = False\n{ast.unparse(tree)}\n"
+
+
 def with_temporaries(code):
     """Give the result of each function a name before it's returned."""
     tree = ast.parse(code)
@@ -93,6 +101,7 @@ DISGUISES = (
     with_one_more_line,
     with_a_line_in_each_function,
     with_prints,
+    with_debug_output,
     with_temporaries,
     padded,
     with_all_disguises,

@@ -132,6 +132,50 @@ def test_attribute_of_your_node_may_be_named_like_a_method_of_a_dict(name, is_sa
     assert ".items" in kinds(code)[0]
 
 
+HELPERS = """
+def trace(text):
+    if DEBUG: print(text)
+def twice(text):
+    trace(text); trace(text)
+async def say(self, text):
+    if not DEBUG: return
+    logging.debug(text)
+def error(a):
+    a.pop()
+def later():
+    pass
+"""
+
+
+@pytest.mark.parametrize(
+    ("line", "is_ignored"),
+    [
+        ("if DEBUG: print(a)", True),
+        ("if a:\n        if DEBUG: print(a)\n    else: pass", True),
+        ("DEBUG and print(a)", True),
+        ("print(a) if DEBUG else None", True),
+        ("for one in a: pprint(one)", True),
+        ("began = a.now(); print(a.now() - began, began)", True),
+        ("if DEBUG:\n        text = str(a)\n        print(text)", True),
+        ("logging.debug('%s', a)", True),
+        ("log = logging.getLogger(); log.info(a); log.warning(a)", True),
+        ("sys.stderr.write(a)", True),
+        ("twice(a)", True),
+        ("await a.say(1)", True),
+        ("if DEBUG: print(a); a.pop()", False),
+        ("if DEBUG: print(a)\n    else: a.pop()", False),
+        ("DEBUG and a.pop()", False),
+        ("print(a) if DEBUG else a.pop()", False),
+        ("a.write(1)", False),
+        ("error(a)", False),
+        ("later()", False),
+    ],
+)
+def test_debug_output_does_not_count(line, is_ignored):
+    code = "async def f(a):\n    x = len(a)\n    {}\n    return -x\n" + HELPERS
+    assert (kinds(code.format(line)) == kinds(code.format("pass"))) is is_ignored
+
+
 def test_a_run_of_enough_equal_tokens_shares_a_fingerprint_wherever_it_stands():
     words = [f"w{number}" for number in range(100)]
     whole = fingerprints(token_sequences(" ".join(words).encode()))

@@ -6,6 +6,8 @@ The result is only for comparing. It needn't run.
 import ast
 from collections import defaultdict
 
+from kvlab.grade.plagiarism.debug_output import is_hollow
+
 
 def normalized(tree: ast.Module) -> ast.Module:
     """Change the tree in place, and return it."""
@@ -18,7 +20,7 @@ def normalized(tree: ast.Module) -> ast.Module:
 
 
 class _NoiseRemover(ast.NodeTransformer):
-    """Removes imports, prints, `pass`, and assignments to names that the file never reads."""
+    """Removes imports, `pass`, and assignments to names that the file never reads."""
 
     def __init__(self, read: set[str]) -> None:
         self._read = read
@@ -28,11 +30,12 @@ class _NoiseRemover(ast.NodeTransformer):
             case ast.Assign([target]) | ast.AnnAssign(target) | ast.AugAssign(target):
                 if _name(target) and _name(target) not in self._read:
                     return None
-            case ast.Expr(ast.Constant() | ast.Call(ast.Name("print"))):
+            case ast.Expr(ast.Constant()):
                 return None
             case ast.Pass() | ast.Import() | ast.ImportFrom():
                 return None
-        return self.generic_visit(node)
+        self.generic_visit(node)
+        return None if is_hollow(node) else node
 
 
 class _Inliner(ast.NodeTransformer):

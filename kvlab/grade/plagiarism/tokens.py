@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from itertools import chain, groupby
 
+from kvlab.grade.plagiarism.debug_output import remove_debug_output
 from kvlab.grade.plagiarism.normalize import normalized
 from kvlab.grade.plagiarism.own_names import BUILTINS, NODE_ATTRIBUTES, rename_attributes, rename_variables
 from kvlab.grade.similarity import UNREADABLE, parsed
@@ -35,6 +36,7 @@ def token_sequences(text: bytes) -> list[list[Token]]:
     """
     try:
         tree = parsed(text)
+        remove_debug_output(tree)
         rename_variables(tree)  # before the imports go, which bind names too
         rename_attributes(normalized(tree))
         return [list(_tokens(part, part.lineno)) for part in _parts(tree.body)]
