@@ -28,7 +28,7 @@ from kvlab.course.released_files import checks_named
 from kvlab.course.runner.child_process import check_piece, usable_cores
 from kvlab.course.runner.result_cache import Caching
 from kvlab.course.verdict import PieceVerdict
-from kvlab.course.verdict_text import ROWS, Line, next_steps, rows_of_prints, verdict_lines
+from kvlab.course.verdict_text import ROWS, Line, about_cap, next_steps, rows_of_prints, verdict_lines
 from kvlab.errors import KvlabError, UserError
 from kvlab.explain.text.report import TO_PLAY, report_size
 from kvlab.script.debugger import KEYS, Quit
@@ -164,6 +164,8 @@ def check_command(
     if as_json:
         click.echo(verdict_json.as_json(verdict))
     else:
+        if isinstance(of, ProjectExercise) and not whole and (cap := about_cap(verdict)):
+            say(f"{cap}\n")  # above the report, which needs all rows of the screen
         show_lines(_with_the_way_on(lines_of(verdict), of, verdict, progress))
     for sentence in of_the_starter:
         say(sentence, err=as_json)

@@ -88,6 +88,11 @@ def _score(one: Graded, chapter: Exercise) -> str:
     "column.  [default: the column whose name matches the chapter]",
 )  # fmt: skip
 @click.option(
+    "--no-cap", is_flag=True,
+    help="Give a point for each check that passes, even if a main check fails.  [default: such a file gets "
+    "less than half of the points]",
+)  # fmt: skip
+@click.option(
     "--limit",
     "limit_s",
     type=click.IntRange(min=1),
@@ -113,6 +118,7 @@ def grade_command(
     seed: int,
     out: Path | None,
     columns: tuple[str, ...],
+    no_cap: bool,
     limit_s: int | None,
     memory_mb: int,
     jobs: int | None,
@@ -137,7 +143,7 @@ def grade_command(
     named = chosen(typed)
     numbers = [one.key for one in named]
     if autograder is not None:
-        _autograder(autograder, files, named, seed, out or Path())
+        _autograder(autograder, files, named, seed, out or Path(), has_cap=not no_cap)
         return
     if out is None:  # each assignment has a folder of its own, so it keeps its table
         out = Path("reports", _name_of_assignment(named))
@@ -157,7 +163,7 @@ def grade_command(
         tell = partial(_json, gathered, wins) if as_json else _table(gathered, are_named=bool(numbers))
         with results:
             _replay(wins, results, limits, jobs)
-            done, texts = _grade(gathered, results, limits, jobs, tell)
+            done, texts = _grade(gathered, results, limits, jobs, tell, has_cap=not no_cap)
             similar = [compare([one.submission for one in done], of) for of in gathered.chapters]
             fallen = _fallen(before, done, numbers, out / "table.csv")
             gathered.answers.ask(gathered.questions | gathered.team_questions)
@@ -201,12 +207,14 @@ def _name_of_assignment(named: Sequence[Exercise]) -> str:
     return name.replace("-".join(MYDB), ALL_OF_MYDB)
 
 
-def _autograder(service: str, files: Sequence[Path], named: Sequence[Exercise], seed: int, out: Path) -> None:
+def _autograder(
+    service: str, files: Sequence[Path], named: Sequence[Exercise], seed: int, out: Path, *, has_cap: bool
+) -> None:
     if files:
         raise UserError(f"--autograder doesn't grade submissions, so leave out {files[0]}")
     if not named:
         raise UserError("which chapter is the assignment about? Add `--chapter mydb-1`, for example")
-    say(write_autograder(service, named, seed, out))
+    say(write_autograder(service, named, seed, out, has_cap=has_cap))
 
 
 def _protect(files: Sequence[Path], out: Path) -> None:
@@ -257,13 +265,21 @@ def _replay(wins: Sequence[Win], results: Results, limits: Limits, jobs: int | N
 
 
 def _grade(
-    gathered: LoadedClass, results: Results, limits: Limits, jobs: int | None, tell: Callable[[Graded], None]
+    gathered: LoadedClass,
+    results: Results,
+    limits: Limits,
+    jobs: int | None,
+    tell: Callable[[Graded], None],
+    *,
+    has_cap: bool,
 ) -> tuple[list[Graded], list[tuple[Submission, Path]]]:
     """Grade each student, and write their reports. Returns the grades, and the texts that can be sent."""
     done, texts, every = [], [], gathered.submissions
     with _progress("files") as progress:
         saved = results.out / VERDICTS
-        graded = grade_all(every, gathered.chapters, saved, limits, jobs=jobs, progress=progress)
+        graded = grade_all(
+            every, gathered.chapters, saved, limits, jobs=jobs, has_cap=has_cap, progress=progress
+        )
         for one, name in zip(graded, file_names(every), strict=True):
             text = write_feedback(results, name, one, gathered.chapters)
             if text and not one.submission.doubts and not gathered.question:

@@ -16,10 +16,11 @@ from kvlab.course.chapters import Chapter, ExerciseHint, chapter, chapters
 from kvlab.course.mydb.task import Task, task
 from kvlab.course.projects import starters
 from kvlab.course.projects.project import CASES, GROWS, MYDB, MYDB_STEPS, OURS, Project, find, projects
-from kvlab.course.verdict import Failure, Key, PieceVerdict
+from kvlab.course.verdict import Failure, Key, PieceVerdict, cap_of
 from kvlab.errors import UserError, listed
 from kvlab.text.script_words import quoted
 
+UNLESS_TURNED_OFF = "unless your teacher has turned off that cap"
 PROJECT_ENDING = ".toml"
 LETTER = "letter.md"
 PLAYING = (
@@ -97,7 +98,7 @@ class ProjectExercise(msgspec.Struct, frozen=True):
         if project.starter and self.key not in MYDB_STEPS:
             parts += ["## Repair it", project.needs_line, repair]
             parts += ["## What the code uses", starters.explained(project.starter_text)]
-        return "\n\n".join(filter(None, [*parts, project.fine_print])) + "\n"
+        return "\n\n".join(filter(None, [*parts, project.fine_print, cap_rule(project)])) + "\n"
 
     @property
     def copies(self) -> dict[str, Path]:
@@ -232,3 +233,19 @@ def scenario_in(folder: Path, scenario: str, piece: Path) -> str:
 def unchecked(of: Exercise, piece: str | Path, seed: int, problem: Failure | None = None) -> PieceVerdict:
     """Return the verdict of a piece before any check has run."""
     return PieceVerdict(of.key, of.title, str(piece), seed, (), problem, points=of.points)
+
+
+def at_most(points: int) -> str:
+    """Say what a file gets if a main check fails. A student's kvlab can't know what their teacher chose."""
+    return f"at most {cap_of(points)} of {points} points, {UNLESS_TURNED_OFF}"
+
+
+def cap_rule(project: Project) -> str:
+    """Return the paragraph of a task that names its main checks, in Markdown. "": it has none."""
+    rules = [f"* {check.rule}" for check in project.checks if check.main]
+    if not rules:
+        return ""
+    if project.level:  # the rules would give away how to win it
+        return f"**The points.** If a main check fails, homework gets {at_most(project.points)}."
+    rule = f"**The points.** If one of these main checks fails, homework gets {at_most(project.points)}:"
+    return "\n".join([rule, "", *rules])

@@ -196,6 +196,11 @@ class Checkpoint(msgspec.Struct, frozen=True):
             return cls()
 
 
+def cap_of(points: int) -> int:
+    """Return the most that a file gets if a main check fails: less than half, such as 3 of 8 points."""
+    return (points - 1) // 2
+
+
 class PieceVerdict(msgspec.Struct, frozen=True):
     """The result of one piece."""
 
@@ -232,6 +237,8 @@ class PieceVerdict(msgspec.Struct, frozen=True):
     """False: the code hasn't changed since the current milestone came up. So its failure is no news."""
     hotspot: Hotspot | None = None
     """The function that has made the checks slow."""
+    has_cap: bool | None = None
+    """Whether the teacher caps the points without the main idea. None: not known, so assume it."""
 
     @property
     def current(self) -> MilestoneResult | None:
@@ -264,7 +271,9 @@ class PieceVerdict(msgspec.Struct, frozen=True):
         """Return the points: one for each check that passes, but less than half without the main idea."""
         if self.like_starter:
             return 0
-        return min(self.count, (len(self.checks) - 1) // 2) if self.missed_idea else self.count
+        if self.missed_idea and self.has_cap is not False:
+            return min(self.count, cap_of(len(self.checks)))
+        return self.count
 
     @property
     def missed_idea(self) -> list[Check]:

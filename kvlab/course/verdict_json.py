@@ -18,7 +18,7 @@ NO_POINT_YET = "This check passes, but earns no point yet. The text at the top s
 
 def as_json(verdict: PieceVerdict) -> str:
     results = {"passed": verdict.passed, "score": verdict.score, **msgspec.to_builtins(verdict)}
-    for name in ("checkpoint", "is_begun", "optional"):  # they only decide what a screen shows
+    for name in ("checkpoint", "is_begun", "optional", "has_cap"):  # they only decide what a screen shows
         del results[name]
     for check, fields in zip(verdict.checks, results["checks"], strict=True):
         if check.failure is not None:

@@ -15,7 +15,7 @@ from itertools import takewhile
 from kvlab.course import milestone_text
 from kvlab.course.chapters import Part, chapter
 from kvlab.course.counterexample_text import counterexample_lines, in_color, lines_before_the_trace
-from kvlab.course.exercise_interface import Exercise, ProjectExercise, label
+from kvlab.course.exercise_interface import UNLESS_TURNED_OFF, Exercise, ProjectExercise, at_most, label
 from kvlab.course.mydb.task import Task
 from kvlab.course.projects.measurement_text import in_words, measurement_lines
 from kvlab.course.projects.status_text import about_hotspot
@@ -238,10 +238,25 @@ def _notes(verdict: PieceVerdict, explained: int, whole: bool, folded: bool, col
         yield MEASURED.format_map(verdict.measured), ""
     if verdict.like_starter:
         yield f"{LIKE_STARTER}.", ""
-    elif verdict.score < verdict.count and not verdict.stopped_early:
-        points = "1 point" if verdict.score == 1 else f"{verdict.score} points"
-        missing = f"A check of the main idea fails, so as homework, this gets {points}."
-        yield f"{missing} Start with: {verdict.missed_idea[0].rule}", ""
+    elif cap := about_cap(verdict):
+        yield cap, ""
+
+
+def about_cap(verdict: PieceVerdict) -> str:
+    """Say that a failed main check costs more than its own point, or return ""."""
+    if verdict.like_starter or verdict.has_cap is False:
+        return ""
+    fails = "A check of the main idea fails, so as homework, this gets"
+    if verdict.stopped_early:
+        has_all_checks = len(verdict.checks) == verdict.points
+        is_main = any(check.failure and check.found_mistake for check in verdict.missed_idea)
+        is_news = is_main and not milestone_text.shows_task(verdict)
+        return f"{fails} {at_most(verdict.points)}." if has_all_checks and is_news else ""
+    if verdict.score == verdict.count:
+        return ""
+    points = "1 point" if verdict.score == 1 else f"{verdict.score} points"
+    unless = "" if verdict.has_cap else f", {UNLESS_TURNED_OFF}"
+    return f"{fails} {points}{unless}. Start with: {verdict.missed_idea[0].rule}"
 
 
 def last_part_that_works(verdict: PieceVerdict) -> Part | None:

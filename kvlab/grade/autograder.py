@@ -74,7 +74,9 @@ jobs:
 """
 
 
-def write_autograder(service: str, chapters: Sequence[Exercise], seed: int, out: Path) -> str:
+def write_autograder(
+    service: str, chapters: Sequence[Exercise], seed: int, out: Path, *, has_cap: bool = True
+) -> str:
     """Write an autograder for these chapters into a folder. Returns what to do with it. Raises UserError."""
     if service == "github" and seed != 1:
         raise UserError(
@@ -88,7 +90,8 @@ def write_autograder(service: str, chapters: Sequence[Exercise], seed: int, out:
         )
     theirs = [one for one in chapters if isinstance(one, ProjectExercise) and one.is_teachers]
     files = {name: file.read_bytes() for one in theirs for name, file in one.copies.items()}
-    files["settings.json"] = msgspec.json.encode(Settings(service, tuple(one.key for one in chapters), seed))
+    settings = Settings(service, tuple(one.key for one in chapters), seed, has_cap)
+    files["settings.json"] = msgspec.json.encode(settings)
     return _for_gradescope(files, out) if service == "gradescope" else _for_github(files, out)
 
 

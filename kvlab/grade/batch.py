@@ -77,6 +77,7 @@ def grade_all(
     limits: Limits,
     *,
     jobs: int | None = None,
+    has_cap: bool = True,
     progress: Callable[[int, int], None] = lambda done, every: None,
 ) -> Iterator[Graded]:
     """Grade what isn't in the folder `saved` yet, and yield the students in order. `progress` gets the pieces
@@ -96,7 +97,7 @@ def grade_all(
     def end(path: Path) -> PieceVerdict:
         verdict = (tasks[path].result() if path in tasks else None) or _saved(path)
         assert verdict is not None
-        return verdict
+        return replace(verdict, has_cap=has_cap)  # it isn't saved, so another choice needs no new run
 
     try:
         begun = [

@@ -37,6 +37,7 @@ class Settings(msgspec.Struct, frozen=True):
     chapters: tuple[Key, ...]
     """A teacher's project file lies next to the settings."""
     seed: int = 1
+    has_cap: bool = True
 
 
 def grade(folder: Path, settings: Settings, home: Path = Path()) -> Graded:
@@ -49,7 +50,8 @@ def grade(folder: Path, settings: Settings, home: Path = Path()) -> Graded:
     mine = submission(Student(""), files, chapters, SavedAnswers())
     mine.advice.clear()  # a student reads this
     with tempfile.TemporaryDirectory() as saved:
-        (done,) = grade_all([mine], chapters, Path(saved), Limits(settings.seed, memory_mb=MEMORY_MB), jobs=1)
+        limits = Limits(settings.seed, memory_mb=MEMORY_MB)
+        (done,) = grade_all([mine], chapters, Path(saved), limits, jobs=1, has_cap=settings.has_cap)
         wins = list(wins_in(mine, chapters))
         replay_all(wins, Path(saved), Limits(memory_mb=MEMORY_MB), jobs=1)
     done.submission.notes += [f"{win.name}: {win.ruling.result} ({win.ruling.why})" for win in wins]

@@ -11,8 +11,16 @@ from kvlab.course.exercise_interface import Exercise
 from kvlab.course.projects.project import MYDB_STEPS
 from kvlab.course.runner.choose_hint import hints_for
 from kvlab.course.verdict import Check, PieceVerdict
-from kvlab.course.verdict_text import Line, failure_lines, prints_of, summary, verdict_lines
-from kvlab.text.wrapping import UNBROKEN, rewrapped
+from kvlab.course.verdict_text import (
+    Line,
+    about_cap,
+    colored,
+    failure_lines,
+    prints_of,
+    summary,
+    verdict_lines,
+)
+from kvlab.text.wrapping import UNBROKEN, rewrapped, wrapped
 from kvlab.world.print_capture import Prints
 
 COLUMNS = 78
@@ -43,7 +51,10 @@ def lines_of_verdict(verdict: PieceVerdict, columns: int) -> list[Line]:
     """Return the first failure, as lines with colors. The page lists the checks."""
     if verdict.problem is not None or verdict.broken:
         return verdict_lines(verdict, "", columns=columns)[2:]
-    return lines_of_check(verdict.first, columns) if verdict.first else []
+    lines = lines_of_check(verdict.first, columns) if verdict.first else []
+    if cap := about_cap(verdict):
+        lines += [("", ""), *colored(wrapped(cap, columns=columns))]
+    return lines
 
 
 def lines_of_check(check: Check, columns: int) -> list[Line]:

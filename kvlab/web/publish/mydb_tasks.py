@@ -9,6 +9,7 @@ from typing import Any
 
 from markdown_it import MarkdownIt
 
+from kvlab.course.exercise_interface import at_most, cap_rule
 from kvlab.course.milestone_text import OPTIONAL
 from kvlab.course.mydb.task import Milestone, Task
 
@@ -19,7 +20,7 @@ _DIFF_TAGS = {"+": "ins", "-": "del"}
 def task_for_page(task: Task) -> dict[str, Any]:
     """Return what mydb-exercise.js needs besides `about`. Each milestone has a square, and its own tips."""
     return {
-        "task": _html(f"{task.letter}\n\n{task.fine_print}"),
+        "task": _html(f"{task.letter}\n\n{task.fine_print}\n\n{cap_rule(task)}"),
         "rules": [milestone.rule for milestone in task.required],
         "milestones": [_milestone(task, milestone) for milestone in task.milestones],
         "hints": [],
@@ -28,11 +29,14 @@ def task_for_page(task: Task) -> dict[str, Any]:
 
 def _milestone(task: Task, milestone: Milestone) -> dict[str, Any]:
     number = task.milestones.index(milestone) + 1
+    html = _html(f"**{milestone.rule}**") + _example(milestone.example) + _html(milestone.api)
+    if milestone.check in task.idea:  # the site never counts the points
+        html += f"<p><small>Without this milestone, homework gets {at_most(task.points)}.</small></p>"
     return {
         "name": milestone.name,
         "check": milestone.check,
         "label": f"Milestone {number} of {len(task.required)}" if milestone.check else OPTIONAL,
-        "html": _html(f"**{milestone.rule}**") + _example(milestone.example) + _html(milestone.api),
+        "html": html,
         "tips": [{"title": tip.title, "html": _tip(tip.text)} for tip in task.tips(milestone.name)],
     }
 

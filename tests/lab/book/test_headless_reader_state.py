@@ -189,7 +189,7 @@ USUAL = {"Edit store.py", "Show a tip"}
         (verdict(fails(**STORY | {"trail": ()})), "B is the rule.", USUAL),
         (verdict(fails(trail=("get(1)",))), "B is the rule.", USUAL),
         (verdict(fails(trail=("a = 1", "get(1)"))), "paste.names(1) a = 1", {*USUAL, "Copy these lines"}),
-        (verdict(PASSES, PASSES, fails(), idea=("check_b",)), "only 1 of 3 points", {*USUAL, "main idea"}),
+        (verdict(PASSES, PASSES, fails(), idea=("check_b",)), "gets 1 point, unless", {*USUAL, "main idea"}),
         (verdict(TO_DO, older=True), "Start here.", {*USUAL, "Start over", "earlier version"}),
         (
             verdict(problem=Failure(got="bad syntax")),

@@ -21,6 +21,7 @@ from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, CheckStatus, 
 from kvlab.course.verdict_text import (
     LIKE_STARTER,
     Line,
+    about_cap,
     last_part_that_works,
     page_lines,
     paste_line,
@@ -207,9 +208,8 @@ class ExercisePage(BookPage):
                 yield Button("Copy these lines", CallPage(self._copy), "They work in python, in any folder.")
         if verdict.like_starter:
             yield said(f"{LIKE_STARTER}.")
-        elif verdict.score < verdict.count and not verdict.stopped_early:
-            points = f"{verdict.score} of {len(verdict.checks)} points"
-            yield said(f"A check of the main idea fails. As homework, this gets only {points}.")
+        elif cap := about_cap(verdict):
+            yield said(cap)
         if verdict.older:
             yield said(f"{self._chapter.older}.")
         buttons = [Button("Show a tip", CallPage(self._hint))]
