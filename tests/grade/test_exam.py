@@ -11,6 +11,7 @@ from string import Template
 
 import pytest
 from click.testing import CliRunner
+from msgspec.structs import replace
 
 from kvlab.cli import main
 from kvlab.course.mydb.task import task
@@ -90,6 +91,31 @@ def test_a_stand_in_is_asked_about_only_after_the_handoff_and_no_replica_by_its_
     found = [generate.fill(CHAPTERS[8], asked, case, 42) for case in asked.cases]
     answers = {re.search(r"under the cart on (.*)\?", one.text)[1]: one.choices[one.right] for one in found}
     assert answers == {"the stand-in": "nothing", "the replica that was dead": "bread"}
+
+
+@pytest.mark.parametrize("place", range(4))
+def test_gossip_question_has_the_same_choices_and_answer_for_the_readers_database(place):
+    """Our stage also has suspects, and skips the time of a pause. The reader's database does neither."""
+    asked = generate.paper_templates(CHAPTERS[7])[place]
+    on_mydb = replace(
+        asked, run=asked.run.replace("7 nodes=5 n=3 r=2 w=2", f"{task(7).solution_file} nodes=5")
+    )
+    assert on_mydb.run != asked.run
+    for case in asked.cases:
+        ours, theirs = (generate.fill(CHAPTERS[7], one, case, 42) for one in (asked, on_mydb))
+        assert (ours.choices, ours.right) == (("alive", "failed"), theirs.right)
+        assert "suspect" not in ours.text
+
+
+def test_key_names_the_letter_of_a_released_paper_that_had_more_choices(tmp_path):
+    key = generate.write_exam(tmp_path, [CHAPTERS[7]], 7)[1].read_text(encoding="utf-8")
+    assert re.findall(r"<b>\d\. (.*?)</b>(.*?)<br>", key.replace("\n", "")) == [
+        ("A: alive", ""),
+        ("B: failed", " (C, if your paper has 3 choices)"),
+        ("A: alive", ""),
+        ("A: alive", ""),
+        ("A: ok", ""),
+    ]
 
 
 def test_question_about_a_value_does_not_call_its_write_an_addition():

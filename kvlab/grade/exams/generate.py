@@ -53,6 +53,8 @@ class Asked(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """What to print in place of a choice."""
     seeded_by: str = ""
     """The text that it had when it was released, if it has another now. Then a seed gives the same case."""
+    released_choices: list[str] = []
+    """The choices that it had when it was released, if it has others now. Then the key names both letters."""
 
 
 class ExamQuestion(msgspec.Struct, frozen=True):
@@ -126,6 +128,14 @@ def _said(choice: str) -> str:
     return choice.replace("< ", "fewer than ").replace("> ", "more than ")
 
 
+def _released_letter(asked: Asked, one: ExamQuestion) -> str:
+    """Name the right letter on a paper that an older version has printed, or return "" if it's the same."""
+    before = asked.released_choices
+    if not before or (place := before.index(one.choices[one.right])) == one.right:
+        return ""
+    return f" ({chr(ord('A') + place)}, if your paper has {len(before)} choices)"
+
+
 def group_of(seed: int) -> str:
     """Return a name for the group that writes this exam. The seed itself would give the key away."""
     return "".join(random.Random(f"group {seed}").choices("BCDFGHJKLMNPRSTVWXZ", k=4))
@@ -154,7 +164,8 @@ def write_exam(out: Path, chapters: Sequence[Chapter], seed: int, group: str = "
             paper.append(f'<div class="question">{place}. {sentence(one.text)}{choices(one.choices)}</div>')
             answers += [
                 f'<div class="question"><b>{place}. {chr(ord("A") + one.right)}: ',
-                f"{escape(one.choices[one.right])}</b><br>{sentence(one.text)}<br>{sentence(one.why)}",
+                f"{escape(one.choices[one.right])}</b>{_released_letter(asked, one)}<br>",
+                f"{sentence(one.text)}<br>{sentence(one.why)}",
                 f"<details><summary>The run</summary><pre>{escape(one.run)}</pre></details></div>",
             ]
     # These come last. So a paper that was printed without them has the same numbers as today's key.
