@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from kvlab.cli import main
 from kvlab.course.exercise_interface import exercise, mydb, solution_file
-from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
+from kvlab.course.verdict import Check, CheckOutcome, Failure, MilestoneResult, PieceVerdict
 from kvlab.course.verdict_text import about_cap
 from kvlab.grade import batch, one_submission
 from kvlab.web.publish import reference
@@ -99,6 +99,12 @@ def test_site_names_the_cap_below_the_failure_of_a_piece():
 )
 def test_verdict_names_the_cap_if_it_can_cost_points(found, words):
     assert words in about_cap(found) if words else about_cap(found) == ""
+
+
+@pytest.mark.parametrize("is_begun", [True, False])
+def test_milestone_that_you_have_not_begun_brings_no_warning(is_begun):
+    current = MilestoneResult(name="one", rule="Rule 1.", check="1", outcome=CheckOutcome.FAILED)
+    assert bool(about_cap(replace(verdict("+x------"), milestones=(current,), is_begun=is_begun))) is is_begun
 
 
 @pytest.mark.processes

@@ -118,6 +118,7 @@ def test_order_of_simple_lines_and_a_name_that_is_used_once_dont_count(first, se
         "def f(NAME):\n    return lambda: NAME",
         "def NAME(a):\n    return -a\ndef f(a):\n    return NAME(a)",
         "from bisect import bisect as NAME\ndef f(a):\n    return NAME(a)",
+        "class A:\n    @staticmethod\n    def f():\n        return [NAME for NAME in N]",
         "class A:\n    def NAME(self, a):\n        return max(a)",
     ],
 )
