@@ -17,11 +17,11 @@ from kvlab import stages
 from kvlab.config import ClusterConfig
 from kvlab.design.node_host import NodeHost
 from kvlab.explain import violation as v
-from kvlab.explain.analysis.classify import refined
+from kvlab.explain.analysis.classify import refined, violation_of
 from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.analysis.line_ranking import NO_EARLIER_FILE, Earlier
 from kvlab.explain.analysis.slicing_criterion import with_its_return
-from kvlab.explain.counterexample import Counterexample
+from kvlab.explain.counterexample import Counterexample, SceneEvent
 from kvlab.explain.events.event_list import EventList
 from kvlab.explain.events.node_state import NodeState
 from kvlab.explain.events.run_index import RunIndex
@@ -181,6 +181,15 @@ def replay_of(
     if not is_a_design(config):
         return None
     return replayed(scenario, without_a_step_budget(config), None, False, follow, effort)
+
+
+def story_of_replay(replay: Replay) -> tuple[SceneEvent, ...]:
+    """Tell a run in a few sentences, whether it has failed at a line or passed."""
+    record, findings = replay.record, Findings(replay)
+    if replay.report.failure is not None:
+        return explained(violation_of(replay.report.failure), record, findings).events
+    state = NodeState(record)
+    return tuple(story_of(EventList(Recording(record, findings), RunIndex(record, None, state), state)))
 
 
 def is_a_design(config: ClusterConfig) -> bool:

@@ -1,0 +1,177 @@
+"""Run a file or one of its mutants in a situation, with the restrictions and the step budget of a check."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
+from functools import cached_property
+from pathlib import Path
+from types import FrameType
+from typing import Any, NamedTuple
+
+from msgspec.structs import replace
+
+from kvlab import stages
+from kvlab.config import ClusterConfig
+from kvlab.course.mydb.harness import CART, Harness, Run
+from kvlab.course.mydb.mutation.mutants import Mutant
+from kvlab.course.mydb.mutation.situations import Situation
+from kvlab.course.mydb.mutation.story import Ending, Impossible, Story
+from kvlab.course.mydb.task import Task
+from kvlab.course.projects.failure_report import cluster_line, joined
+from kvlab.course.projects.harness import CheckFailed, Visit
+from kvlab.course.projects.run_checks import FIRST_WITH_A_RING, FIXED_SEED, cluster_of
+from kvlab.course.projects.step_budget import METER
+from kvlab.course.runner import restrictions
+from kvlab.errors import KvlabError
+from kvlab.world.print_capture import without_await_warnings
+
+STEPS = 5_000_000
+"""The step budget of a situation. It has one cart, and many a mutant has an endless loop."""
+
+IDLE_MS = (0, 130, 370, 710, 1090, 1650)
+"""How long the servers idle before the story, in each variation. The first is the run that we show."""
+VARIATIONS = range(len(IDLE_MS))
+"""Each differs in all that a story leaves open: the seed, the cart, the time, and which server is slowest."""
+SLOWER_MS = 4
+
+
+class Played(NamedTuple):
+    sentences: tuple[str, ...]
+    ending: Ending
+    scenario: str
+    """Its last line expects the usual answer."""
+
+
+class Runs:
+    """The runs of one text. Each mutant gets a file in `folder`, and each run is made once."""
+
+    def __init__(self, task: Task, text: str, folder: Path) -> None:
+        self._task, self._text, self._folder = replace(task, steps=STEPS), text, folder
+        self._played: dict[tuple[Mutant | None, Situation, int], Played | None] = {}
+        self._lines: dict[Situation, set[int]] = {}
+        self._files: dict[Mutant | None, Path] = {}
+        self._servers: dict[str, tuple[list[str], list[str]]] = {}
+        self._given_up: set[Mutant] = set()
+        self.limit = 0
+        """The count at which `played` makes no new run of a mutant."""
+
+    @property
+    def count(self) -> int:
+        return len(self._played)
+
+    def file_of(self, mutant: Mutant | None) -> Path:
+        if mutant not in self._files:
+            file = self._folder / str(len(self._files)) / self._task.piece
+            self._files[mutant] = file
+            file.parent.mkdir()
+            file.write_text(mutant.applied_to(self._text) if mutant else self._text, encoding="utf-8-sig")
+        return self._files[mutant]
+
+    def lines_in(self, situation: Situation) -> set[int]:
+        """Return the lines that run in this situation. None do if the file lacks the usual answer."""
+        if situation not in self._lines:
+            with _tracing(self.file_of(None)) as lines:
+                is_usual = self.answer(None, situation) == situation.usual
+            self._lines[situation] = lines if is_usual else set()
+        return self._lines[situation]
+
+    def answer(self, mutant: Mutant | None, situation: Situation, variation: int = 0) -> str | None:
+        played = self.played(mutant, situation, variation)
+        return played and played.ending.answer
+
+    def played(self, mutant: Mutant | None, situation: Situation, variation: int = 0) -> Played | None:
+        """Return None if there is no run, or if its answer is none of the choices."""
+        key = mutant, situation, variation
+        if mutant in self._given_up:
+            return None
+        if key not in self._played and (mutant is None or self.count < self.limit):
+            self._played[key] = None
+            try:
+                self._played[key] = self._play(mutant, situation, variation)
+            except Impossible:
+                return None
+            except (CheckFailed, KvlabError):  # it has crashed, or used up its steps
+                if mutant is not None:
+                    self.give_up(mutant)
+        return self._played.get(key)
+
+    def give_up(self, mutant: Mutant) -> None:
+        """From now on, this mutant has no runs."""
+        self._given_up.add(mutant)
+
+    def lines_of_the_ring(self) -> set[int]:
+        """Return those that find a cart's replicas."""
+        try:
+            with self._cluster(None, 0) as (run, _), _tracing(self.file_of(None)) as lines:
+                run.placement([CART])
+        except (CheckFailed, KvlabError):  # then no situation can run either
+            return set()
+        return lines
+
+    def _play(self, mutant: Mutant | None, situation: Situation, variation: int) -> Played | None:
+        cart = f"{CART}{variation or ''}" if self._task.nodes > 1 else CART
+        replicas, others = self.servers_of(cart)
+        servers = [*replicas, *(others[::-1] if variation % 2 else others)]
+        with self._cluster(mutant, variation) as (run, config):
+            if variation:
+                run.do(f"slow {servers[variation % len(servers)]} {SLOWER_MS}ms")
+                run.wait(IDLE_MS[variation])
+            story = Story(run, self._task.chapter, cart, servers)
+            ending = situation.steps(story)
+            run.shop.judge(None)
+        if METER.error is not None:  # the file has caught it
+            raise METER.error
+        if ending.answer not in ending.choices:
+            return None
+        *lines, last = cluster_line(config, self.file_of(mutant)), *joined(run.shop.lines)
+        usual = ending.condition(situation.usual)
+        is_the_read = usual.startswith("get ")  # a second one might find the cart repaired
+        scenario = "".join(
+            f"{line}\n" for line in (*lines, *([] if is_the_read else [last]), f"expect {usual}")
+        )
+        return Played(tuple(story.sentences), ending, scenario)
+
+    def servers_of(self, cart: str) -> tuple[list[str], list[str]]:
+        """Return the replicas that the unchanged file names, and the other servers."""
+        if cart not in self._servers:
+            with self._cluster(None, 0) as (run, _):
+                has_a_ring = self._task.chapter >= FIRST_WITH_A_RING
+                named = [*run.placement([cart])[0]] if has_a_ring else []
+                self._servers[cart] = named, [node for node in run.nodes if node not in named]
+        return self._servers[cart]
+
+    @cached_property
+    def _config(self) -> ClusterConfig:
+        """A mutant has the same class, and looking that over takes as long as a run."""
+        with restrictions.around(self.file_of(None)):
+            return cluster_of(self._task, self.file_of(None), FIXED_SEED)
+
+    @contextmanager
+    def _cluster(self, mutant: Mutant | None, variation: int) -> Iterator[tuple[Run, ClusterConfig]]:
+        file = self.file_of(mutant)
+        stage = replace(stages.find(self._config.stage), file=str(file))
+        config = replace(self._config, stage=stage, seed=FIXED_SEED + variation)
+        harness = Harness(self._task, Visit(self._task, config))
+        METER.begin(str(file), STEPS)
+        with restrictions.around(file), without_await_warnings(), harness.cluster() as run:
+            yield run, config
+
+
+@contextmanager
+def _tracing(file: Path) -> Iterator[set[int]]:
+    """Collect the numbers of this file's lines that run in the block."""
+    lines, name, before = set[int](), str(file), sys.gettrace()
+
+    def trace(frame: FrameType, _event: str, _argument: object) -> Any:
+        if frame.f_code.co_filename != name:
+            return None
+        lines.add(frame.f_lineno or 0)  # the cleanup of an `except` has no line
+        return trace
+
+    sys.settrace(trace)
+    try:
+        yield lines
+    finally:
+        sys.settrace(before)

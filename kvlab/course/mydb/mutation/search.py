@@ -1,0 +1,147 @@
+"""Choose the questions about one file. The seed orders the candidates, and runs decide which are good.
+
+A line is about the chapter's idea if one of its mutants is killed in a situation of this chapter, and in no
+basic situation of an earlier one. A question shows that mutant, or a run in which a mutant of that line
+makes no difference. We want both kinds among the three, so the story alone doesn't tell the answer.
+
+Invariant: the result depends only on the arguments, and a smaller `count` gives its first questions. So the
+    budget counts runs, and not seconds.
+"""
+
+from __future__ import annotations
+
+import tempfile
+from collections.abc import Iterator, Sequence
+from itertools import chain, islice, product
+from pathlib import Path
+from random import Random
+from typing import NamedTuple, TypeVar
+
+from kvlab.course.mydb.harness import CART
+from kvlab.course.mydb.mutation.account import account_of
+from kvlab.course.mydb.mutation.listing import needed_lines
+from kvlab.course.mydb.mutation.mutants import Mutant, mutants_by_line, new_lines
+from kvlab.course.mydb.mutation.question import FileQuestions, MutantQuestion, Wanted
+from kvlab.course.mydb.mutation.runs import VARIATIONS, Runs
+from kvlab.course.mydb.mutation.situations import SITUATIONS, Situation
+from kvlab.course.mydb.mutation.story import about_servers, setting
+from kvlab.course.mydb.task import Task
+
+RUNS_MAX = 150
+"""The most new runs in the search for one question."""
+MUTANTS_MAX = 6
+"""The most of one line. Otherwise, a long line could use up those runs."""
+LAST_ABOUT_THE_RING = 4
+"""The chapter."""
+
+T = TypeVar("T")
+
+
+class _Candidate(NamedTuple):
+    mutant: Mutant
+    situation: Situation
+
+
+def questions_about(task: Task, text: str, wanted: Wanted) -> FileQuestions:
+    """The text must be one that the checks could run."""
+    new = new_lines(text, wanted.earlier) & new_lines(text, task.starter_text)
+    own = [one for one in SITUATIONS if one.chapter == task.step and one.milestone not in wanted.failed]
+    basic = [one for one in reversed(SITUATIONS) if one.chapter < task.step and one.is_basic]
+    with tempfile.TemporaryDirectory(prefix="kvlab-mutants-") as folder:
+        runs = Runs(task, text, Path(folder).resolve())
+        if task.step > LAST_ABOUT_THE_RING:
+            new -= runs.lines_of_the_ring()
+        search = _Search(runs, mutants_by_line(text, new), own, basic, Random(wanted.seed))
+        found = islice(search.candidates(), wanted.count)
+        chosen = {one: _question(runs, *one, wanted.with_accounts) for one in found}
+        if not chosen:
+            return FileQuestions()
+        ran = {line for one in chosen for line in runs.lines_in(one.situation)}
+        listing = needed_lines(text, ran, new, [one.mutant.line for one in chosen])
+        servers = about_servers(runs.servers_of(CART)[0])
+        return FileQuestions(tuple(chosen.values()), servers, setting(task), listing)
+
+
+def _question(runs: Runs, mutant: Mutant, situation: Situation, with_account: bool) -> MutantQuestion:
+    played = runs.played(mutant, situation)
+    assert played is not None
+    return MutantQuestion(
+        mutant=mutant,
+        story=played.sentences,
+        question=played.ending.question,
+        choices=played.ending.choices,
+        answer=played.ending.answer,
+        usual=situation.usual,
+        scenario=played.scenario,
+        account=account_of(played.scenario, runs.file_of(mutant)) if with_account else (),
+    )
+
+
+class _Search:
+    def __init__(
+        self,
+        runs: Runs,
+        mutants: dict[int, list[Mutant]],
+        own: Sequence[Situation],
+        basic: Sequence[Situation],
+        random: Random,
+    ) -> None:
+        self._runs, self._basic, self._random = runs, basic, random
+        lines = self._shuffled([*mutants])
+        self._mutants = {line: self._shuffled(mutants[line])[:MUTANTS_MAX] for line in lines}
+        self._situations = {line: self._shuffled(self._through(line, own)) for line in self._mutants}
+        self._chosen: list[_Candidate] = []
+
+    def _shuffled(self, items: Sequence[T]) -> list[T]:
+        return self._random.sample(items, len(items))
+
+    def _through(self, line: int, situations: Sequence[Situation]) -> list[Situation]:
+        return [one for one in situations if line in self._runs.lines_in(one)]
+
+    def candidates(self) -> Iterator[_Candidate]:
+        """Yield up to three. Without one of the wanted kind, the other kind will do."""
+        for goes_wrong in self._shuffled([True, False, self._random.choice((True, False))]):
+            self._runs.limit = self._runs.count + RUNS_MAX
+            used = [one.mutant.line for one in self._chosen]
+            lines = sorted(self._mutants, key=used.__contains__)
+            if found := next(chain(self._new(lines, goes_wrong), self._new(lines, not goes_wrong)), None):
+                self._chosen.append(found)
+                yield found
+
+    def _new(self, lines: Sequence[int], goes_wrong: bool) -> Iterator[_Candidate]:
+        """Yield those with a situation that no earlier question has. New mutants come first."""
+        taken = {part for one in self._chosen for part in one}
+        for line in lines:
+            free = [one for one in self._pairs(line) if one.situation not in taken]
+            free.sort(key=lambda one: one.mutant in taken)
+            if goes_wrong:
+                yield from filter(self._is_killed, free)
+            elif any(map(self._is_usual, free)) and (killed := self._first_killed(line)):
+                free.sort(key=lambda one: (one.mutant in taken, one.situation != killed.situation))
+                yield from (one for one in free if self._is_usual(one) and self._is_fair(one))
+
+    def _pairs(self, line: int) -> list[_Candidate]:
+        return [_Candidate(*pair) for pair in product(self._mutants[line], self._situations[line])]
+
+    def _first_killed(self, line: int) -> _Candidate | None:
+        return next(filter(self._is_killed, self._pairs(line)), None)
+
+    def _is_usual(self, one: _Candidate) -> bool:
+        return self._runs.answer(*one) == one.situation.usual
+
+    def _is_killed(self, one: _Candidate) -> bool:
+        if self._runs.answer(*one) in (None, one.situation.usual):
+            return False
+        for basic in self._through(one.mutant.line, self._basic):
+            if (answer := self._runs.answer(one.mutant, basic)) != basic.usual:
+                if answer is not None:  # otherwise, the budget may only have run out
+                    self._runs.give_up(one.mutant)
+                return False
+        return self._is_fair(one)
+
+    def _is_fair(self, one: _Candidate) -> bool:
+        """Return whether the mutant crashes nowhere, and each variation of the situation ends the same."""
+        runs, answer = self._runs, self._runs.answer(*one)
+        for situation in self._situations[one.mutant.line]:
+            runs.played(one.mutant, situation)  # after a crash, it has no answers
+        return all(runs.answer(*one, variation) == answer for variation in VARIATIONS)

@@ -1,0 +1,188 @@
+"""The steps of a situation. Each adds a sentence, and does the same in a run. So the two always agree.
+
+Invariant: a sentence says what is done to the servers, and never what they make of it. It must stay true
+    for each mutant.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from itertools import combinations
+from typing import NamedTuple
+
+from kvlab.course.mydb.check_thresholds import SLOW_MS, SLOWEST_MS
+from kvlab.course.mydb.harness import HOPS_MS, Run
+from kvlab.course.mydb.task import TIMEOUT_MS, Task
+from kvlab.errors import Outcome, listed
+from kvlab.explain.violation import texts
+
+FIRST_WITH_SIBLINGS = 6
+"""The chapter."""
+STEP_MS = 50
+"""The time after a request, for its last messages to arrive."""
+
+NOTHING, NO_CART, ERROR = "nothing", "no cart", "an error"
+
+
+class Ending(NamedTuple):
+    """The question at the end of a story, and what the run has answered."""
+
+    question: str
+    choices: tuple[str, ...]
+    """They depend only on the story, so they give nothing away."""
+    answer: str
+    condition: Callable[[str], str]
+    """Says an answer in the words of a scenario."""
+
+
+class Impossible(Exception):
+    """With this file, the story can't go on as it's told."""
+
+
+def setting(task: Task) -> str:
+    """Say what each story of a chapter takes for granted."""
+    if task.nodes == 1:
+        return "The server runs the changed file, and has no carts at first."
+    contexts = " A customer writes with the last context that they got, or with `None`."
+    return (
+        f"The servers n1 to n{task.nodes} run the changed file. There is one cart, and it's new. A message "
+        f"takes about 2 ms, and a call waits {TIMEOUT_MS} ms. After each answer to a customer, {STEP_MS} ms "
+        f"pass.{contexts if task.chapter >= FIRST_WITH_SIBLINGS else ''}"
+    )
+
+
+def about_servers(replicas: Sequence[str]) -> str:
+    if not replicas:
+        return ""
+    role = f"replicas are {listed(replicas)}, in this order" if replicas[1:] else f"owner is {replicas[0]}"
+    return f"Without the change, the cart's {role}."
+
+
+class Story:
+    """a, b and c are the cart's replicas, and x and y the other servers."""
+
+    def __init__(self, run: Run, chapter: int, cart: str, servers: Sequence[str]) -> None:
+        self._run, self._chapter, self._cart = run, chapter, cart
+        self.a, self.b, self.c, self.x, self.y = (*servers, *[""] * (5 - len(servers)))
+        self.sentences: list[str] = []
+        self._written: list[str] = []
+
+    def _say(self, sentence: str, *lines: str) -> None:
+        self.sentences.append(sentence)
+        self._run.do(*lines)
+
+    # -- time and faults -------------------------------------------------------------------------
+
+    def wait(self, seconds: int) -> None:
+        self._say(f"{seconds} s pass.", f"wait {seconds}s")
+
+    def kill(self, *nodes: str) -> None:
+        self._say(f"{_they(nodes, 'die')}.")
+        self._run.kill(*nodes)
+
+    def restart(self, *nodes: str) -> None:
+        is_dead = nodes[0] not in self._run.running()
+        self._say(f"{_they(nodes, 'come')} back." if is_dead else f"{_they(nodes, 'restart')}.")
+        self._run.restart(*nodes)
+
+    def cut_off(self, node: str) -> None:
+        self._say(f"{node} is cut off from all other servers.", f"partition {node} | others")
+
+    def cut_cables(self, node: str, *others: str) -> None:
+        for other in others:
+            self._say(f"The cable between {node} and {other} is cut.")
+            self._run.cut_cable(node, other)
+
+    def heal(self) -> None:
+        self._say("The network heals.", "heal")
+
+    def slow(self, node: str) -> None:
+        self._say(f"From now on, messages to and from {node} take {SLOW_MS} ms longer.")
+        self._run.do(f"slow {node} {SLOW_MS}ms")
+
+    # -- customers -------------------------------------------------------------------------------
+
+    def write(self, value: str, via: str, by: str = "Ann", cart: str = "") -> None:
+        self._write(value, via, by, cart)
+        self._run.wait(STEP_MS)
+
+    def _write(self, value: str, via: str, by: str = "Ann", cart: str = "") -> str:
+        self._say(f"{by} writes {value} {f'into {cart}' if cart else f'at {via}'}.")
+        if not cart or cart == self._cart:
+            self._written.append(value)
+        return str(self._run.try_put(value, via, cart or self._cart, by.lower()).outcome)
+
+    def read(self, via: str, by: str = "Ben", cart: str = "") -> None:
+        self._say(f"{by} reads {cart or f'the cart at {via}'}.")
+        self._run.try_get(via, cart or self._cart, by.lower())
+        self._run.wait(STEP_MS)
+
+    def miss(self, node: str, value: str, via: str, by: str = "Ann") -> None:
+        self.cut_off(node)
+        self.write(value, via, by)
+        self.heal()
+
+    def write_late(self, node: str, value: str, via: str, by: str = "Ann") -> None:
+        """Write, but keep the message to one node until `deliver`."""
+        self._run.do(f"hold all from {via} to {node} for {HOPS_MS}ms as late")
+        self.write(value, via, by)
+        self.sentences[-1] = f"{by} writes {value} at {via}, but what {via} sends to {node} is held up."
+
+    def deliver(self) -> None:
+        self._say("What was held up arrives.", "release late", f"wait {STEP_MS}ms")
+
+    def deliver_during_a_handoff(self, stand_in: str, replica: str) -> None:
+        self._run.do(f"slow {stand_in} {replica} {SLOWEST_MS}ms")
+        if not self._run.until(lambda: bool(self._run.stored(replica, self._cart)), 10_000, HOPS_MS):
+            raise Impossible
+        self._say(f"{stand_in} hands the cart back to {replica}.")
+        self._say(f"Before {stand_in} has the answer, what was held up reaches it.", "release late")
+
+    # -- the question ----------------------------------------------------------------------------
+
+    def ask_write(self, value: str, via: str) -> Ending:
+        answer = self._write(value, via)
+        return Ending("What does she hear?", ("ok", "failed", "unknown"), answer, "result = {}".format)
+
+    def ask_read(self, via: str, cart: str = "") -> Ending:
+        def condition(answer: str) -> str:
+            return "result != ok" if answer == ERROR else f"get {self._cart} via {via} = {_typed(answer)}"
+
+        self._say(f"A customer reads {cart or f'the cart at {via}'}.")
+        result = self._run.try_get(via, self._cart)
+        answer = (_cart(texts(result.values)) or NO_CART) if result.outcome is Outcome.OK else ERROR
+        return Ending("What does that customer get?", (*self._carts(), NO_CART, ERROR), answer, condition)
+
+    def ask_stored(self, node: str) -> Ending:
+        return Ending(
+            f"What does {node} have in its `store` now?",
+            (*self._carts(), NOTHING),
+            _cart(self._run.stored(node, self._cart)) or NOTHING,
+            lambda answer: f"{self._cart} at {node} = {_typed(answer)}",
+        )
+
+    def ask_belief(self, node: str, peer: str) -> Ending:
+        world = self._run.world
+        return Ending(
+            f"What does {node} believe about {peer} now?",
+            ("alive", "dead"),
+            "alive" if world.run(world.belief(node, peer)) == "alive" else "dead",
+            lambda answer: f"{node} sees {peer} = {answer.replace('dead', 'failed')}",
+        )
+
+    def _carts(self) -> list[str]:
+        values = list(dict.fromkeys(self._written))
+        most = len(values) if self._chapter >= FIRST_WITH_SIBLINGS else 1
+        return [_cart(some) for count in range(1, most + 1) for some in combinations(values, count)]
+
+
+def _cart(values: Sequence[str]) -> str:
+    return listed(sorted(values)) if values else ""
+
+
+def _they(nodes: Sequence[str], verb: str) -> str:
+    return f"{listed(nodes)} {verb}{'' if nodes[1:] else 's'}"
+
+
+def _typed(cart: str) -> str:
+    return "missing" if cart in (NOTHING, NO_CART) else cart.replace(" and ", " ")

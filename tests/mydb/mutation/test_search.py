@@ -1,0 +1,193 @@
+"""The situations, and the questions that the search chooses."""
+
+import pytest
+
+from kvlab.course.mydb.mutation import runs as runs_module
+from kvlab.course.mydb.mutation import search
+from kvlab.course.mydb.mutation.fallback import usual_questions
+from kvlab.course.mydb.mutation.mutants import Mutant
+from kvlab.course.mydb.mutation.question import FileQuestions, Wanted
+from kvlab.course.mydb.mutation.runs import Runs
+from kvlab.course.mydb.mutation.search import questions_about
+from kvlab.course.mydb.mutation.situations import SITUATIONS
+from kvlab.course.mydb.solutions import solution_text
+from kvlab.course.mydb.task import task
+from kvlab.debugger.recorded_run import FOR_THE_BROWSER, Result, run_of_scenario
+from kvlab.debugger.source_file import saved_as
+from kvlab.script.parse import parse
+from tests.helpers.seeds import FIRST, sample
+
+NAMED = {one.steps.__name__: one for one in SITUATIONS}
+
+
+def about(chapter, text=None, seed="1", **wanted):
+    return questions_about(task(chapter), text or solution_text(chapter), Wanted(seed=seed, **wanted))
+
+
+def mutant_of(text, old, new):
+    (line,) = [number for number, row in enumerate(text.split("\n"), 1) if old in row]
+    return Mutant(line, old, new)
+
+
+def only_these(monkeypatch, text, *changes):
+    mutants = [mutant_of(text, *change) for change in changes]
+    by_line = {one.line: [other for other in mutants if other.line == one.line] for one in mutants}
+    monkeypatch.setattr(search, "mutants_by_line", lambda *_: by_line)
+
+
+def result_of(chapter, text, scenario):
+    with saved_as(task(chapter).piece, text) as file:
+        return run_of_scenario(parse(scenario), file, effort=FOR_THE_BROWSER).result
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("chapter", range(1, 10))
+def test_our_file_has_the_usual_answer_in_its_situations_and_in_the_basic_ones(chapter, tmp_path):
+    runs = Runs(task(chapter), solution_text(chapter), tmp_path)
+    own = [one for one in SITUATIONS if one.chapter == chapter]
+    assert len(own) >= 3
+    assert {one.milestone for one in own} <= {one.name for one in task(chapter).required}
+    for one in (*own, *(one for one in SITUATIONS if one.is_basic and one.chapter < chapter)):
+        assert runs.answer(None, one) == one.usual, one.steps.__name__
+    for one in own:
+        assert runs.answer(None, one, variation=3) == one.usual, one.steps.__name__
+
+
+STORIES = {
+    "a_read_in_between": "Ann writes milk into cart:42. Ann writes milk into cart:1. Ann writes milk into "
+    "cart:2. Ben reads cart:42. Ann writes milk into cart:3. A customer reads cart:42. What does that "
+    "customer get? milk | no cart | an error",
+    "a_read_with_one_replica": "Ann writes milk at n4. n2 is cut off from all other servers. Ann writes "
+    "bread at n4. A customer reads the cart at n2. What does that customer get? "
+    "milk | bread | no cart | an error",
+    "a_restart_between_writes": "Ann writes milk at n2. n2 restarts. Ben writes eggs at n2. What does n4 "
+    "have in its `store` now? milk | eggs | eggs and milk | nothing",
+    "a_cut_cable": "The cable between n2 and n4 is cut. 5 s pass. What does n2 believe about n4 now? "
+    "alive | dead",
+    "a_write_after_two_deaths": "n2 and n4 die. 5 s pass. Ann writes milk at n5. What does she hear? "
+    "ok | failed | unknown",
+    "a_write_during_a_handoff": "n2 and n4 die. 5 s pass. Ann writes milk at n5. Ann writes bread at n5, but "
+    "what n5 sends to n1 is held up. n5 and n3 die. n2 comes back. n1 hands the cart back to n2. Before n1 "
+    "has the answer, what was held up reaches it. 10 s pass. What does n2 have in its `store` now? "
+    "milk | bread | bread and milk | nothing",
+}
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("name", STORIES)
+def test_story_is_told_in_these_words_and_its_scenario_passes(name, tmp_path):
+    chapter = NAMED[name].chapter
+    played = Runs(task(chapter), solution_text(chapter), tmp_path).played(None, NAMED[name])
+    ending = played.ending
+    assert " ".join([*played.sentences, ending.question, " | ".join(ending.choices)]) == STORIES[name]
+    assert result_of(chapter, solution_text(chapter), played.scenario) is Result.PASSES
+
+
+@pytest.mark.long
+def test_write_during_a_handoff_is_lost_if_it_is_not_owed_again(tmp_path):
+    text = solution_text(8)
+    runs = Runs(task(8), text, tmp_path)
+    runs.limit = 10
+    mutant = mutant_of(text, "self.hints[key] = set(replicas)", "self.hints.setdefault(key, set(replicas))")
+    assert runs.answer(mutant, NAMED["a_write_during_a_handoff"]) == "milk"
+    never = mutant_of(text, "await self.hand_back(peer)", "pass")
+    assert runs.answer(never, NAMED["a_write_during_a_handoff"]) is None  # the story would be false
+    assert runs.answer(never, NAMED["a_handoff"]) == "nothing"
+
+
+@pytest.mark.long
+def test_three_questions_change_new_lines_and_their_runs_give_the_answers():
+    text, found = solution_text(5), about(5, with_accounts=True)
+    assert {one.goes_wrong for one in found.questions} == {True, False}
+    assert (
+        len({one.story for one in found.questions}) == len({one.mutant.line for one in found.questions}) == 3
+    )
+    assert (found.shortage, found.servers) == (
+        "",
+        "Without the change, the cart's replicas are n2, n4 and n5, in this order.",
+    )
+    for one in found.questions:
+        assert one.mutant.old not in solution_text(4)
+        assert one.mutant.line in found.listing
+        assert "Ann writes 'milk'" in " ".join(one.account)
+        result = result_of(5, one.mutant.applied_to(text), one.scenario)
+        assert result is (Result.FAILS if one.goes_wrong else Result.PASSES)
+
+
+def test_seed_alone_decides_and_a_smaller_count_gives_the_first_questions():
+    found = about(1)
+    assert about(1, count=1).questions == found.questions[:1]
+    assert about(1, seed="2").questions != found.questions
+
+
+def test_only_passed_milestones_and_lines_that_are_new_for_this_reader_are_asked_about():
+    found = about(1, failed=("evicts_the_oldest_write", "counts_a_read_as_a_use"))
+    assert [len(one.story) for one in found.questions] == [4]
+    assert "only 1 good question about your file. The others are about the chapter." in found.shortage
+    assert about(1, earlier=solution_text(1)) == FileQuestions()
+
+
+KEEP = "self.disk[key] = max(self.disk.get(key, NEVER), version)"
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        pytest.param((KEEP, "self.disk[key] = version if version[1] == 'milk' else 1 / 0"), id="crashes"),
+        pytest.param((KEEP, "while True: pass"), id="never ends"),
+        pytest.param((KEEP, f"{KEEP}; open('/dev/zero')"), id="reads a file"),
+        pytest.param(("_, self.store[key] = self.disk[key]", "pass"), id="breaks the chapter before"),
+        pytest.param(("if answer != newest:", "if True:"), id="never matters"),
+        pytest.param((KEEP, f"{KEEP} if key != 'cart:42' else version"), id="depends on the cart"),
+    ],
+)
+def test_no_question_has_a_mutant_that(change, monkeypatch):
+    only_these(monkeypatch, solution_text(5), change)
+    assert about(5).questions == ()
+
+
+@pytest.mark.long
+def test_mutant_that_crashes_in_one_situation_is_asked_in_none(monkeypatch):
+    crashes_in_a_repair = "self.disk[key] = version if self.caller != 'n1' or version[1] == 'milk' else 1 / 0"
+    only_these(monkeypatch, solution_text(5), (KEEP, crashes_in_a_repair))
+    assert about(5).questions == ()
+
+
+@pytest.mark.long
+def test_question_without_harm_prefers_a_story_that_can_end_both_ways(monkeypatch):
+    line = "if answer != newest:"
+    only_these(monkeypatch, solution_text(5), (line, "if True:"), (line, "if False:"))
+    first = next(
+        found for seed in "123" if not (found := about(5, seed=seed, count=1).questions[0]).goes_wrong
+    )
+    assert first.mutant.new == "if True:"
+    assert first.story[-1] == "Ben reads the cart at n1."
+    assert first.verdict(first.answer) == f"Yes: {first.answer}. Without the change, the answer is the same."
+
+
+def test_search_ends_with_its_budget(monkeypatch):
+    monkeypatch.setattr(search, "RUNS_MAX", 1)
+    assert about(1).questions == ()
+
+
+def test_usual_questions_fill_up_with_their_answers():
+    first, second = usual_questions(5, 2)
+    assert (first.answer, second.answer) == ("ok", "missing")
+    assert first.verdict("failed") == "You said: failed. But it's: ok."
+    assert first.account[0].startswith("Any two of three are enough.")
+
+
+@pytest.mark.long
+@pytest.mark.sweep
+@pytest.mark.parametrize("seed", sample(range(FIRST + 1, FIRST + 31), one_in=30))
+def test_answers_also_hold_in_variations_that_the_search_has_not_tried(seed, monkeypatch, tmp_path):
+    chapter, tried = 4 + seed % 6, len(runs_module.IDLE_MS)
+    found = about(chapter, seed=str(seed))
+    assert len(found.questions) == 3
+    monkeypatch.setattr(runs_module, "IDLE_MS", [1 + (seed + 431 * step) % 3000 for step in range(tried + 5)])
+    runs = Runs(task(chapter), solution_text(chapter), tmp_path)
+    runs.limit = 1000
+    for one in found.questions:
+        own = [each for each in SITUATIONS if each.chapter == chapter and each.usual == one.usual]
+        (situation,) = [each for each in own if runs.played(None, each).sentences == one.story]
+        assert {runs.answer(one.mutant, situation, tried + more) for more in range(5)} == {one.answer}, one
