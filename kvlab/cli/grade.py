@@ -36,7 +36,9 @@ from kvlab.grade.load_class import LoadedClass, chosen, gather
 from kvlab.grade.output import gradebook, similarity_report, table, wins_table
 from kvlab.grade.output.class_page import asks_from_the_exam, write_class_page
 from kvlab.grade.output.feedback import KINDS, file_names, pack, write_feedback
+from kvlab.grade.output.question_pages import write_question_pages
 from kvlab.grade.plagiarism.matches import Comparison, compare
+from kvlab.grade.question_sheets import sheets_of, with_questions
 from kvlab.grade.results_writer import Results
 from kvlab.grade.saved_games import Win, replay_all, wins_in
 from kvlab.grade.spreadsheet import Rows, as_table, read_rows
@@ -106,6 +108,11 @@ def _score(one: Graded, chapter: Exercise) -> str:
 @click.option(
     "--jobs", type=click.IntRange(min=1), help="Grade this many files in parallel.  [default: one per core]"
 )
+@click.option(
+    "--questions", is_flag=True,
+    help="Also write a sheet to print for each student, with three questions about their own file of mydb, "
+    "and a key. Without --chapter, it's about the last chapter that they have handed in.",
+)  # fmt: skip
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object per student.")
 @click.option(
     "--autograder",
@@ -122,6 +129,7 @@ def grade_command(
     limit_s: int | None,
     memory_mb: int,
     jobs: int | None,
+    questions: bool,
     as_json: bool,
     autograder: str | None,
 ) -> None:
@@ -143,6 +151,8 @@ def grade_command(
     named = chosen(typed)
     numbers = [one.key for one in named]
     if autograder is not None:
+        if questions:
+            raise UserError("--autograder doesn't grade submissions, so leave out --questions")
         _autograder(autograder, files, named, seed, out or Path(), has_cap=not no_cap)
         return
     if out is None:  # each assignment has a folder of its own, so it keeps its table
@@ -154,6 +164,7 @@ def grade_command(
     try:
         _protect(files, out)
         gathered = gather(files, typed, out)
+        asked = with_questions(gathered.chapters) if questions else []
         heads = gradebook.chosen_columns(gathered.listed, gathered.chapters, columns)
         before, results = read_rows(out / "table.csv"), Results(out)
         if gathered.listed is not None:
@@ -172,6 +183,7 @@ def grade_command(
             written = [*_tidy(results), *written, *imports, *pack(out, texts)]
         found = [understood(chapter, done) for chapter in gathered.chapters]
         write_class_page(out / "class.html", found)
+        about_sheets = _write_sheets(done, asked, out, limits, jobs, only_the_last=not named) if asked else []
     except KvlabError as error:
         say(f"kvlab grade: {error}", err=True)
         sys.exit(2)
@@ -195,6 +207,7 @@ def grade_command(
             )
         for line in written:
             say(f"\n{line}")
+    _section("Questions about their own files:", about_sheets, err=as_json)
     _section("These grades are lower than in the last run:", fallen, err=as_json)
     unsure += _meant_for_the_other_way(gathered, done)
     sys.exit(1 if _needs_a_person(gathered, done, unsure, as_json=as_json) else 0)
@@ -287,6 +300,24 @@ def _grade(
             tell(one)
             done.append(_short(one))
     return done, texts
+
+
+def _write_sheets(
+    done: Sequence[Graded],
+    asked: Sequence[Exercise],
+    out: Path,
+    limits: Limits,
+    jobs: int | None,
+    *,
+    only_the_last: bool,
+) -> list[str]:
+    """Returns what to say about them."""
+    with _progress("sheets") as progress:
+        saved = out / VERDICTS
+        sheets = sheets_of(
+            done, asked, saved, limits, only_the_last=only_the_last, jobs=jobs, progress=progress
+        )
+    return list(write_question_pages(out, sheets))
 
 
 def _short(one: Graded) -> Graded:

@@ -18,8 +18,10 @@ from kvlab.cli.terminal.output import no_piece, say, show_lines, styled
 from kvlab.course.breaking import Became, Broken, report_lines
 from kvlab.course.exercise_interface import Exercise, ProjectExercise, chapter_with, exercise
 from kvlab.course.measuring import as_csv, as_lines, explained, measured
+from kvlab.course.mydb.mutation.question import COUNT as FILE_QUESTIONS
 from kvlab.course.predict import Answered, Question, ask_all, questions, recalled, with_answers
 from kvlab.course.progress import current_exercise, user_state
+from kvlab.course.projects.project import MYDB
 from kvlab.course.workspace import Workspace
 from kvlab.errors import KvlabError, UserError
 from kvlab.script.parse import ScriptError, parse
@@ -44,13 +46,29 @@ def _is_yours(file: Path) -> bool:
 @click.command("predict")
 @click.argument("chapter", callback=no_piece)
 @click.option("--answers", metavar="1,3,...", help="Use these answers instead of asking for them.")
-def predict_command(chapter: str, answers: str | None) -> None:
+@click.option(
+    "--mine", "about_mine", is_flag=True, help="Ask three questions about your own file of mydb-1 to mydb-9."
+)
+@click.option("--seed", type=click.IntRange(min=1), help="With --mine: get other questions.  [default: 1]")
+def predict_command(chapter: str, answers: str | None, about_mine: bool, seed: int | None) -> None:
     """Answer five questions about what the cluster of CHAPTER will do, then see what it does.
 
     kvlab gets the correct answers by running the cluster.
 
-    Exit code: 0 if all five of your answers are correct.
+    With --mine, each question changes one line in a copy of your file, and asks what happens then. Your file
+    stays as it is.
+
+    Exit code: 0 if all your answers are correct.
     """
+    if about_mine:
+        sys.exit(0 if _predict_mine(chapter, answers, seed or 1) else 1)
+    if seed is not None:
+        raise click.UsageError("--seed is for the questions about your own file. Add --mine")
+    if (key := exercise(current_exercise.resolved(chapter)).key) in MYDB:
+        raise UserError(
+            f"for questions about your file, add --mine. For those of the chapter, type "
+            f"`kvlab predict {MYDB.index(str(key)) + 1}`"
+        )
     of = chapter_with("questions", current_exercise.resolved(chapter))
     file = of.file("predict.scenario")
     scenario = read_scenario(file)
@@ -74,8 +92,7 @@ def predict_command(chapter: str, answers: str | None) -> None:
         if earlier is not None and question == of_lesson:
             click.echo(f"   In the lesson, you said: {earlier.in_words[0]}")
             return earlier.said
-        prompt = f"   1 to {len(question.choices)}, or q to quit"
-        return int(click.prompt(prompt, value_proc=partial(_choice, question)))
+        return _prompt(question.choices)
 
     def tell(answered: Answered) -> None:
         click.echo(styled(f"   {answered.sentence}", fg="green" if answered.correct else "red"))
@@ -96,9 +113,32 @@ def predict_command(chapter: str, answers: str | None) -> None:
     sys.exit(0 if correct == len(found) else 1)
 
 
-def _choice(question: Question, typed: str) -> int:
+def _predict_mine(typed: str, answers: str | None, seed: int) -> bool:
+    from kvlab.cli.predict_mine import predict_mine  # other commands don't wait for its imports
+
+    of = exercise(current_exercise.resolved(typed))
+    if isinstance(of.key, int) and of.key <= len(MYDB):
+        of = exercise(MYDB[of.key - 1])
+    if of.key not in MYDB:
+        raise UserError(f"--mine asks about your file of {MYDB[0]} to {MYDB[-1]}, and not of {of.label}")
+    words = _words(answers, FILE_QUESTIONS) if answers is not None else None
+
+    def choose(number: int, choices: Sequence[str]) -> int:
+        if words is None:
+            return _prompt(choices)
+        click.echo(f"   : {words[number - 1]}")
+        return _choice(choices, words[number - 1])
+
+    return predict_mine(of, your_workspace(), seed, choose)
+
+
+def _prompt(choices: Sequence[str]) -> int:
+    return int(click.prompt(f"   1 to {len(choices)}, or q to quit", value_proc=partial(_choice, choices)))
+
+
+def _choice(choices: Sequence[str], typed: str) -> int:
     """Read the number of a choice. Returns the choice, counted from 0."""
-    count = len(question.choices)
+    count = len(choices)
     if typed.strip() == "q":
         raise click.Abort
     if not typed.strip().isdecimal() or not 1 <= int(typed) <= count:
@@ -110,10 +150,14 @@ def _choices(answers: str | None, asked: Sequence[Question]) -> list[int] | None
     """Read --answers. Returns the choices, counted from 0."""
     if answers is None:
         return None
+    return list(map(_choice, (one.choices for one in asked), _words(answers, len(asked))))
+
+
+def _words(answers: str, count: int) -> list[str]:
     words = answers.split(",")
-    if len(words) != len(asked):
-        raise UserError(f"expected {len(asked)} numbers with commas between them, not {answers!r}")
-    return list(map(_choice, asked, words))
+    if len(words) != count:
+        raise UserError(f"expected {count} numbers with commas between them, not {answers!r}")
+    return words
 
 
 # -- break ---------------------------------------------------------------------------------------

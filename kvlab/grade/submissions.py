@@ -63,6 +63,8 @@ class Submission(msgspec.Struct):
     missing: list[Key] = []
     """The exercises that you have named, and that have neither a piece nor a correction."""
     name: str = ""
+    earlier: dict[Key, bytes] = {}
+    """For a step of mydb: the file of the step before, if exactly one came with it. It needn't count."""
 
     @property
     def pieces(self) -> dict[Key, bytes]:
@@ -150,6 +152,9 @@ def submission(
     for chapter in named:
         _note_other_way(mine, chapter, found, named, has_work=chapter in begun)
     _note_unchanged_mydb(mine)
+    for before, key in pairwise(MYDB_STEPS):
+        if len(texts := {one.file.content for one in found.get(before, ())}) == 1:
+            mine.earlier[key] = texts.pop()
     return mine
 
 

@@ -21,6 +21,7 @@ import msgspec
 from msgspec.structs import replace
 
 from kvlab.course.exercise_interface import ProjectExercise, exercise, unchecked
+from kvlab.course.mydb.mutation.question import COUNT, Wanted
 from kvlab.course.mydb.task import Task, task_named
 from kvlab.course.pieces import loader
 from kvlab.course.projects import status_text
@@ -66,6 +67,9 @@ class Request(msgspec.Struct, frozen=True, rename="camel"):
     """Of the parts that are done."""
     survived: str = ""
     """For `survival`: the Check of a bad day, as JSON."""
+    seed: int = 1
+    is_first: bool = False
+    """For `questions`: the first one is enough for now."""
     seconds: float = 0.0
     """How long the reader has waited for the verdict."""
     columns: int = COLUMNS
@@ -171,6 +175,17 @@ class DesignChecks:
         """Return the `run` of a bad day that this text has `survived`."""
         check = msgspec.json.decode(request.survived, type=Check)
         return {"run": check_views.view_of_pass(check, self._saved(request.design))}
+
+    def questions(self, request: Request) -> dict[str, Any]:
+        """Return the questions about a text that has passed."""
+        from kvlab.web.question_view import questions_view  # a check doesn't wait for its imports
+
+        design = request.design
+        self._begun.clear()
+        wanted = Wanted(
+            seed=str(request.seed), earlier=design.earlier, count=1 if request.is_first else COUNT
+        )
+        return questions_view(task_named(design.chapter), design.text, wanted)
 
     def _saved(self, design: Design) -> Path:
         path = self._folder / f"{design.of.module}.py"

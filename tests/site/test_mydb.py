@@ -131,3 +131,24 @@ def test_new_reader_who_goes_further_with_a_piece_is_not_asked(quiet_page):
     write(page, "begun = 1")
     page.go_back()
     leads_to(page, "mydb-3")
+
+
+def test_pass_offers_questions_whose_runs_leave_the_editor_alone(page):
+    open_step(page, 1)
+    write(page, solution_text(1))
+    button(page, "Check").click()
+    button(page, "Three questions about my file").click(timeout=PATIENCE_MS)
+    questions = page.locator(".kv-file-questions")
+    for number in (1, 2, 3):
+        expect(questions).to_contain_text(f"Question {number} of 3", timeout=PATIENCE_MS)
+        expect(questions).to_contain_text("Suppose it were:")
+        button(page, "an error").click()
+        expect(page.locator(".kv-guessed")).to_contain_text("You said: an error. But it's")
+        if number < 3:
+            button(page, "Next question").click()
+    expect(questions).to_contain_text("0 of 3 right.")
+    button(page, "Watch the run").click()
+    expect(questions.locator(".kv-run-picture")).not_to_be_empty(timeout=PATIENCE_MS)
+    assert written(page) == solution_text(1)
+    button(page, "Check").click()
+    expect(questions).to_be_hidden()

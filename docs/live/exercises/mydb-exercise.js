@@ -11,6 +11,7 @@ import { handedOver } from "./debugger/handover.js";
 import { DesignExercise } from "./design-exercise.js";
 import { goFurther } from "./exercise.js";
 import { button } from "./button.js";
+import { FileQuestions } from "./file-questions.js";
 import { ChangedLines, drawMilestone, drawNext, drawSoFar } from "./milestones.js";
 import { linksToParts } from "./piece-exercise.js";
 
@@ -288,6 +289,7 @@ export class MydbExercise extends DesignExercise {
     super.clearResults();
     Object.assign(this, { dayShown: null, hasRunMeanwhile: false });
     this.changedLines.show([]);
+    this.untilAsked?.abort();
     for (const part of [".kv-bad-day", ".kv-measured", ".kv-now-checking"]) this.$(part).replaceChildren();
   }
 
@@ -360,9 +362,33 @@ export class MydbExercise extends DesignExercise {
     const optional = this.about.milestones[verdict.milestone.reached];
     if (optional) this.$(".kv-after").append(drawNext(optional, verdict.milestone));
     else this.tips.button.disabled = true;
+    if (this.number < MYDB_STEPS.length) this.$(".kv-after").append(this.questionsButton(text));
     if (!verdict.survived) return;
     this.$(".kv-room").prepend(this.dayButton("Watch it survive the bad day", text, verdict));
     if (isFirstPass && !optional && !this.isOutdated && !this.hasRunMeanwhile) this.showDay(text, verdict);
+  }
+
+  /** The questions are about this text, which has passed. Each time, they are other ones. */
+  questionsButton(text) {
+    const ask = () => {
+      if (this.checking) return;
+      this.makeRoomForRun();
+      this.untilAsked?.abort();
+      this.untilAsked = new AbortController();
+      this.questionSeed = (this.questionSeed ?? 0) + 1;
+      const questions = new FileQuestions({
+        checker: this.checker,
+        design: { chapter: this.chapter, text, earlier: this.history.earlier },
+        file: this.about.file,
+        seed: this.questionSeed,
+        signal: this.untilAsked.signal,
+        again: ask,
+      });
+      this.$(".kv-about-mine").replaceChildren(questions.element);
+      questions.show(0);
+      questions.element.firstChild.focus();
+    };
+    return element("div", "kv-about-mine", button("kv-reset", "Three questions about my file", ask));
   }
 
   passed() {

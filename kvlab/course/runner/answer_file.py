@@ -7,6 +7,7 @@ from pathlib import Path
 
 import msgspec
 
+from kvlab.course.mydb.mutation.question import FileQuestions
 from kvlab.course.verdict import Check, CheckStatus, PieceVerdict
 
 
@@ -16,6 +17,8 @@ class Answer(msgspec.Struct, frozen=True, omit_defaults=True):
     verdict: PieceVerdict | None = None
     status: CheckStatus | None = None
     results: dict[str, Check] = {}
+    questions: FileQuestions | None = None
+    """In place of all else, if the job was to search for them."""
 
     def line(self, sign: str) -> bytes:
         return sign.encode() + msgspec.json.encode(self) + b"\n"
@@ -29,6 +32,7 @@ class AnswerReader:
         self.verdicts: list[PieceVerdict] = []
         self.status = CheckStatus()
         self.results: dict[str, Check] = {}
+        self.questions: FileQuestions | None = None
 
     def read_on(self) -> None:
         if not self._path.exists():
@@ -46,4 +50,5 @@ class AnswerReader:
         if answer.verdict is not None:
             self.verdicts.append(answer.verdict)
         self.status = answer.status or self.status
+        self.questions = answer.questions or self.questions
         self.results |= answer.results

@@ -17,6 +17,7 @@ from pathlib import Path
 import msgspec
 
 from kvlab.course.exercise_interface import Exercise, ProjectExercise, unchecked
+from kvlab.course.mydb.mutation.question import FileQuestions
 from kvlab.course.pieces import loader
 from kvlab.course.runner.answer_file import AnswerReader
 from kvlab.course.runner.result_cache import Caching, ResultCache
@@ -67,6 +68,7 @@ class GraderOutput(msgspec.Struct, frozen=True):
     """Its exit code, or minus the signal that ended it."""
     results: dict[str, Check] = {}
     """Of the parts of a design's checks, also if it was killed."""
+    questions: FileQuestions | None = None
 
 
 def patience_s(limit_s: float) -> float:
@@ -120,7 +122,7 @@ class GraderProcess:
             where = traceback.read_text(encoding="utf-8", errors="replace") if traceback.exists() else None
             answer.read_on()
             code = self._process.returncode
-            return GraderOutput(tuple(answer.verdicts), words, where, code, answer.results)
+            return GraderOutput(tuple(answer.verdicts), words, where, code, answer.results, answer.questions)
 
     def kill(self) -> None:
         """End the process, and all that it started. Any thread may call this."""

@@ -39,6 +39,7 @@ from kvlab.course import call_log, checking, error_hints
 from kvlab.course.call_log import with_call_log
 from kvlab.course.chapters import rule_and_likely
 from kvlab.course.exercise_interface import Exercise, ProjectExercise, exercise, mydb
+from kvlab.course.mydb.mutation.question import FileQuestions, Wanted
 from kvlab.course.pieces import loader
 from kvlab.course.pieces.loader import Chapter
 from kvlab.course.released_files import is_older
@@ -118,6 +119,8 @@ class Job(msgspec.Struct, kw_only=True):
     """None: the caller keeps no results of parts."""
     skips_breakpoints: bool = False
     tick_s: float = TICK_S
+    questions: Wanted | None = None
+    """For mydb: search for questions about the piece, and don't check it."""
 
 
 # -- one piece -----------------------------------------------------------------------------------
@@ -463,6 +466,9 @@ def _do(job: Job) -> None:
 
         for path, only in zip(job.pieces, chosen, strict=True):
             importlib.invalidate_caches()
+            if job.questions is not None:
+                write(Answer(questions=_search_for_questions(job, Path(path), job.questions)))
+                continue
             if isinstance(chapter, ProjectExercise):
                 verdict = _grade_design(job, chapter, Path(path), only, write)
             else:
@@ -471,13 +477,25 @@ def _do(job: Job) -> None:
             write(Answer(verdict))
 
 
+def _search_for_questions(job: Job, piece: Path, wanted: Wanted) -> FileQuestions:
+    from kvlab.course.mydb.mutation.search import questions_about
+    from kvlab.course.mydb.task import task_named
+
+    _prepare_for_a_design(job)
+    return questions_about(task_named(str(job.chapter)), read_text(piece), wanted)
+
+
+def _prepare_for_a_design(job: Job) -> None:
+    signal.signal(signal.SIGALRM, signal.SIG_DFL)  # the guard of a replay would need a thread
+    tempfile.tempdir = job.folder  # so a kill leaves no file behind
+
+
 def _grade_design(
     job: Job, of: ProjectExercise, piece: Path, only: Sequence[str], write: Callable[[Answer], None]
 ) -> PieceVerdict:
     from kvlab.course.runner.project_checker import Grading
 
-    signal.signal(signal.SIGALRM, signal.SIG_DFL)  # the guard of a replay would need a thread
-    tempfile.tempdir = job.folder  # so a kill leaves no file behind
+    _prepare_for_a_design(job)
     grading = Grading(
         of,
         piece,

@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from kvlab.course.exercise_interface import ProjectExercise
+from kvlab.course.mydb.mutation.question import MutantQuestion
 from kvlab.course.verdict import Check
 from kvlab.debugger.recorded_run import (
     FOR_THE_DEBUGGER,
@@ -18,7 +19,7 @@ from kvlab.explain.counterexample import Counterexample
 from kvlab.game.own_code.debugger_controller import Debugger
 from kvlab.game.source_view import code_of
 from kvlab.game.view_model import View
-from kvlab.script.parse import Scenario
+from kvlab.script.parse import Scenario, parse
 
 
 class FailureController:
@@ -77,3 +78,12 @@ class CheckController(FailureController):
         with saved_as(of.piece, text) as file:
             run = run_of_check(check, file, effort=FOR_THE_DEBUGGER)
             self._debugger = Debugger(run, title, code_of(file, of.piece))
+
+
+class MutantController(FailureController):
+    """Plays the run of a question, on the text with its changed line. Raises KvlabError."""
+
+    def __init__(self, of: ProjectExercise, text: str, question: MutantQuestion) -> None:
+        title = f"A copy of {of.piece}, with line {question.mutant.line} changed"
+        with saved_as(of.piece, question.mutant.applied_to(text)) as file:
+            super().__init__(file, parse(question.scenario, "the question"), title)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterator
+from itertools import count
 
 from msgspec.structs import replace
 
@@ -11,9 +12,11 @@ from kvlab.course import milestone_text
 from kvlab.course.curriculum import Step, Stop, Way
 from kvlab.course.exercise_interface import ProjectExercise
 from kvlab.course.mydb import starting_file
+from kvlab.course.mydb.mutation.question import MutantQuestion, Wanted
 from kvlab.course.mydb.task import Milestone, Task
 from kvlab.course.projects import status_text
 from kvlab.course.projects.measurement_text import measurement_lines
+from kvlab.course.projects.project import MYDB
 from kvlab.course.runner.child_process import GraderProcess, check_piece
 from kvlab.course.runner.choose_hint import milestone_to_help_with
 from kvlab.course.verdict import Check, CheckOutcome, PieceVerdict
@@ -21,6 +24,7 @@ from kvlab.course.verdict_text import summary
 from kvlab.course.workspace import Workspace
 from kvlab.debugger.recorded_run import can_be_played
 from kvlab.errors import UserError
+from kvlab.game.own_code.check_playback import MutantController
 from kvlab.game.own_code.repair_snapshot import text_in
 from kvlab.lab.book import markdown, navigation_buttons
 from kvlab.lab.book.base_page import BookPage
@@ -28,8 +32,10 @@ from kvlab.lab.book.blocks import Block, Button, Fold, Group, Heading, said
 from kvlab.lab.book.links import CallPage, OpenPage, Unfold
 from kvlab.lab.book.pages.exercise import HintsPage, verbatim
 from kvlab.lab.book.pages.mydb import milestone_blocks
+from kvlab.lab.book.pages.mydb.questions import QuestionsPage
 from kvlab.lab.book.pages.project import ProjectPage
 from kvlab.lab.book.shared_state import BookContext
+from kvlab.lab.game.screen import GameScreen
 
 MILESTONES_FOLD, FIRST_REPORT_FOLD = 2, 3
 """The numbers of this page's own folds. The list of checks and the prints have those before."""
@@ -45,6 +51,7 @@ class MydbPage(ProjectPage):
         self._letter = markdown.blocks_of(of.letter, of.checks.parent)
         self._bad_day = CallPage(self._watch_bad_day, label="watch")
         self._run = CallPage(self._run_mine)
+        self._seeds = count(1)
         self.keys |= {"t": ("task", self._show_task), "d": ("bad day", self._watch_bad_day)}
         try:
             starting_file.begin(mine, of)
@@ -202,11 +209,17 @@ class MydbPage(ProjectPage):
             [
                 Button("Run the servers with my code", self._run, "See your code in our pictures."),
                 *self._ways_on(),
+                *self._questions_button(),
                 Button("Watch the bad day again", self._bad_day, "In the debugger.", optional=True),
                 Button("Read our solution", CallPage(self._solution), optional=True),
             ],
             tight=True,
         )
+
+    def _questions_button(self) -> Iterator[Button]:
+        if self._of.key in MYDB:
+            aside = "What if one line were different?"
+            yield Button("Three questions about my file", CallPage(self._ask), aside, optional=True)
 
     def _others(self) -> Iterator[Block]:
         if self._verdict is not None and self._verdict.milestones:
@@ -241,6 +254,25 @@ class MydbPage(ProjectPage):
             self._watch_bad_day()
         else:
             super()._watch_failure()
+
+    def _ask(self) -> None:
+        """Each visit has other questions."""
+        if self._checking or self._is_outdated():
+            raise UserError("Your file is being checked. Try again in a moment")
+        wanted = Wanted(seed=str(next(self._seeds)), earlier=starting_file.earlier_text(self._mine, self._of))
+        text = text_in(self._watcher.piece)
+        self._context.push(QuestionsPage(self._context, self._exercise, text, wanted, self._play_mutant))
+
+    def _play_mutant(self, text: str, question: MutantQuestion) -> None:
+        context = self._context
+
+        def open_it() -> None:
+            player = MutantController(self._exercise, text, question)
+            player.rewind()
+            screen = GameScreen(player, context.look, in_book=True, animate=context.app.slow_motion)
+            context.app.push_screen(screen, lambda _: context.redraw())
+
+        self._after_a_notice(open_it)
 
     def _run_mine(self) -> None:
         super()._run_mine()

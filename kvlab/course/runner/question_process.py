@@ -1,0 +1,47 @@
+"""Search for the questions about a file in a process of its own, with the limits of its checks."""
+
+from __future__ import annotations
+
+import signal
+import tempfile
+from pathlib import Path
+
+from kvlab.course.exercise_interface import Exercise
+from kvlab.course.mydb.mutation.question import FileQuestions, Wanted
+from kvlab.course.runner.child_process import MEMORY_MB, GraderProcess
+from kvlab.course.verdict import Ending
+
+
+def search_in_a_process(
+    of: Exercise,
+    text: str,
+    wanted: Wanted,
+    *,
+    limit_s: float | None = None,
+    memory_mb: int = MEMORY_MB,
+    process: GraderProcess | None = None,
+) -> FileQuestions:
+    """If the process hangs or dies, the result has no questions, and says why."""
+    limit_s = limit_s or of.limit_s
+    try:
+        with tempfile.TemporaryDirectory(prefix="kvlab-piece-") as folder:
+            piece = Path(folder).resolve() / of.piece
+            piece.write_text(text, encoding="utf-8-sig")
+            job = {
+                "chapter": of.found_by,
+                "pieces": [str(piece)],
+                "megabytes": memory_mb,
+                "questions": wanted,
+            }
+            output = (process or GraderProcess()).run({**job, "skips_breakpoints": True}, limit_s)
+    except OSError as error:
+        return FileQuestions(problem=f"the system refused what the search needs: {error.strerror}")
+    if output.questions is not None:
+        return output.questions
+    if output.code == -signal.SIGXCPU or (output.code == Ending.WAITED and output.traceback):
+        return FileQuestions(problem=f"the changed files needed more than {limit_s:g} s")
+    if output.code == Ending.MEMORY:
+        return FileQuestions(problem="a changed file used up all its memory")
+    if output.code == Ending.BUG:
+        return FileQuestions(problem=f"the search has a bug ({output.stderr.rpartition(chr(10))[2]})")
+    return FileQuestions(problem="the process of the search ended too early")

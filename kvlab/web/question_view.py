@@ -1,0 +1,34 @@
+"""What the editor's page needs to ask the questions about a file of mydb."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from kvlab.course.mydb.mutation.fallback import usual_questions
+from kvlab.course.mydb.mutation.question import COUNT, INTRO, ChoiceQuestion, MutantQuestion, Wanted
+from kvlab.course.mydb.mutation.search import questions_about
+from kvlab.course.mydb.task import Task
+
+
+def questions_view(task: Task, text: str, wanted: Wanted) -> dict[str, Any]:
+    """If all are wanted, the chapter's usual ones fill up."""
+    found = questions_about(task, text, wanted)
+    usual = usual_questions(task.chapter, found.missing) if wanted.count == COUNT else []
+    questions = [_view(one, text, found.servers) for one in (*found.questions, *usual)]
+    words = {"intro": INTRO, "setting": found.setting, "shortage": found.shortage}
+    return {"questions": questions, "count": COUNT} | words
+
+
+def _view(question: ChoiceQuestion, text: str, servers: str) -> dict[str, Any]:
+    view = {
+        "question": question.question,
+        "choices": question.choices,
+        "right": question.choices.index(question.answer),
+        "verdicts": [question.verdict(choice) for choice in question.choices],
+        "account": " ".join(question.account),
+    }
+    if not isinstance(question, MutantQuestion):
+        return view | {"change": [], "story": ""}
+    story = " ".join([servers, *question.story]).strip()
+    run = {"text": question.mutant.applied_to(text), "scenario": question.scenario}
+    return view | {"change": question.change, "story": story} | run
