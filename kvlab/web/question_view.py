@@ -30,5 +30,9 @@ def _view(question: ChoiceQuestion, text: str, servers: str) -> dict[str, Any]:
     if not isinstance(question, MutantQuestion):
         return view | {"change": [], "story": ""}
     story = " ".join([servers, *question.story]).strip()
-    run = {"text": question.mutant.applied_to(text), "scenario": question.scenario}
-    return view | {"change": question.change, "story": story} | run
+    run = {
+        "text": question.mutant.applied_to(text),
+        "scenario": question.scenario,
+        "headline": question.headline,
+    }
+    return view | {"change": question.change, "line": question.mutant.line, "story": story} | run

@@ -9,9 +9,12 @@ export class FileQuestions {
   });
   guesses = [];
 
-  /** The `checker` works on this `design`, until the `signal` ends that. `again` begins with other questions. */
-  constructor({ checker, design, file, seed, signal, again }) {
-    Object.assign(this, { checker, file, signal, again });
+  /**
+   * The `checker` works on this `design`, until the `signal` ends that. `again` begins with other questions, and
+   * `showLine` brings a line of the editor into view.
+   */
+  constructor({ checker, design, file, seed, signal, again, showLine }) {
+    Object.assign(this, { checker, file, signal, again, showLine });
     const search = (isFirst) => checker.finish("questions", { design, seed, isFirst }, { signal });
     this.first = search(true);
     this.all = this.first.then(() => search(false)); // while the reader thinks about the first
@@ -39,11 +42,14 @@ export class FileQuestions {
     const hadFocus =
       this.element.contains(document.activeElement) || document.activeElement === document.body;
     this.element.replaceChildren(head, ...parts);
-    if (hadFocus) head.focus({ preventScroll: true });
+    if (!hadFocus) return;
+    head.focus({ preventScroll: true });
+    this.element.scrollIntoView({ block: "nearest" });
   }
 
   ask(found, number) {
     const question = found.questions[number];
+    if (question.line) this.showLine(question.line);
     const change = question.change.flatMap(([words, code]) => [
       element("p", "", words),
       element("pre", "", code),
@@ -90,12 +96,14 @@ export class FileQuestions {
   }
 
   /** The run has its own lines, because the editor keeps the unchanged file. */
-  async watch({ text, scenario }, room) {
+  async watch({ text, scenario, headline }, room) {
     const { engine } = this.checker;
     room.replaceChildren(element("p", "", "Recording the run …"));
     const asking = engine.ask("debugger", "replay", { file: this.file, text, scenario });
     const { run, problem } = await asking.catch(({ message }) => ({ problem: message }));
     room.replaceChildren(problem ? element("p", "", problem) : "");
-    if (!problem) new Debugger({ engine }).open(room, run, text);
+    if (problem) return;
+    new Debugger({ engine }).open(room, { ...run, headline }, text);
+    room.querySelector(".kv-run-top").scrollIntoView({ block: "nearest" });
   }
 }

@@ -329,6 +329,8 @@ export class MydbExercise extends DesignExercise {
   sayChanged() {
     super.sayChanged();
     this.$(".kv-room .kv-to-run")?.remove();
+    this.untilAsked?.abort();
+    this.$(".kv-about-mine")?.remove(); // its line numbers are those of that text
     if (this.dayShown) this.closeRun();
     this.dayShown = null;
   }
@@ -383,6 +385,7 @@ export class MydbExercise extends DesignExercise {
         seed: this.questionSeed,
         signal: this.untilAsked.signal,
         again: ask,
+        showLine: (line) => this.editor.scrollToLine(line - 1, true),
       });
       this.$(".kv-about-mine").replaceChildren(questions.element);
       questions.show(0);

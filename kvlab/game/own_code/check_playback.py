@@ -86,4 +86,5 @@ class MutantController(FailureController):
     def __init__(self, of: ProjectExercise, text: str, question: MutantQuestion) -> None:
         title = f"A copy of {of.piece}, with line {question.mutant.line} changed"
         with saved_as(of.piece, question.mutant.applied_to(text)) as file:
-            super().__init__(file, parse(question.scenario, "the question"), title)
+            run = run_of_scenario(parse(question.scenario, "the question"), file, effort=FOR_THE_DEBUGGER)
+            self._debugger = Debugger(run, title, code_of(file, of.piece), verdict=question.headline)

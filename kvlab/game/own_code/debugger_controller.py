@@ -52,7 +52,10 @@ class _Action(NamedTuple):
 class Debugger:
     """Has `view` and `choose`, like `Playback`. A case adds `offers` of its own."""
 
-    def __init__(self, run: RecordedRun, title: str, code: Code, offers: tuple[Offer, ...] = ()) -> None:
+    def __init__(
+        self, run: RecordedRun, title: str, code: Code, offers: tuple[Offer, ...] = (), *, verdict: str = ""
+    ) -> None:
+        """A `verdict` replaces the usual sentence about how the run ends."""
         recording = Recording(run.findings.record, run.findings, run.found)
         self._run, self._nodes = Inspector(recording), [*recording.record.watches]
         self._events = self._run.events().events
@@ -79,6 +82,7 @@ class Debugger:
             self._view, self._verdict = replace(view, outcome="win"), SURVIVES if run.is_a_check else PASSES
         else:
             self._view, self._verdict = view, ANOTHER_WAY
+        self._verdict = verdict or self._verdict
         self._open_menus: list[Choices] = []
         self._server = ""  # whose variables are open
         self._notice = ""

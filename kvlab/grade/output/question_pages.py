@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 from html import escape
 from pathlib import Path
@@ -30,13 +31,16 @@ section p { margin: 0.35em 0; } .question { margin: 0.9em 0; }
 .boxes span { margin-right: 1.4em; white-space: nowrap; display: inline-block; }
 .lines { height: 1.8em; border-bottom: 1px solid #888; }
 .listing { font: 0.8em/1.25 monospace; column-gap: 1.5em; }
-.listing div { padding-left: var(--hang); text-indent: calc(-1 * var(--hang)); min-height: 0.6em;
-  white-space: pre-wrap; overflow-wrap: anywhere; break-inside: avoid; }
-.listing .changed { font-weight: bold; }
+.listing div { display: flex; min-height: 0.6em; white-space: pre-wrap; break-inside: avoid; }
+.listing span:first-child { flex: 0 0 4ch; }
+.listing span + span { padding-left: calc(var(--indent) * var(--scale, 1) + 1ch); text-indent: -1ch;
+  overflow-wrap: anywhere; }
+.listing .changed { font-weight: bold; } .listing .head { break-after: avoid; }
 .key { break-inside: avoid; }
 @media print { body { font-size: 10pt; line-height: 1.3; padding: 0; } h1, .screen { display: none; }
   section h2 { margin: 0 0 0.4em; break-after: avoid; } .key { margin-bottom: 1.5em; }
-  .sheet + .sheet, .code { break-before: page; } .long { columns: 2; font-size: 6.8pt; } }
+  .sheet + .sheet, .code { break-before: page; }
+  .long { --scale: 0.5; columns: 2; column-fill: auto; font-size: 7pt; } }
 </style>"""
 
 
@@ -73,11 +77,13 @@ def _text(text: str) -> str:
 
 def _sheet(sheet: Sheet) -> Iterator[str]:
     found = sheet.found
-    yield f'<section class="sheet">{_head(sheet)}'
+    footer = f'@bottom-right {{ content: "sheet {sheet.code}"; font: 8pt sans-serif; }}'
+    yield f'<section class="sheet" style="page: s{sheet.code}">{_head(sheet)}'
+    yield f"<style>@page s{sheet.code} {{ {footer} }}</style>"
     if found.questions:
         yield (
             "<p>Each question changes one line of your file, and begins with new servers. Some changes make "
-            "no difference. Tick one answer, and say why. Your code is on the next page.</p>"
+            "no difference. Tick one answer, and say why. Your code begins on the next page.</p>"
             f"<p>{sentence(found.setting)} {escape(found.servers)}</p>"
         )
     if found.missing:
@@ -99,8 +105,10 @@ def _listing(sheet: Sheet) -> Iterator[str]:
     yield "<p>These are the parts of your file that you need. The others work as their chapters ask.</p>"
     yield f'<div class="listing{" long" * (len(sheet.found.listing) > ONE_COLUMN_MAX)}">'
     for line, row in numbered(sheet.text, sheet.found.listing):
-        hang = len(row) - len(row.lstrip(" ").removeprefix(str(line)).lstrip()) + 2  # of a row that wraps
-        yield f'<div class="{"changed" * (line in changed)}" style="--hang: {hang}ch">{_text(row)}</div>'
+        number, indent, code = re.split(r"(?<=\d) ( *)", row, maxsplit=1) if row else ("", "", "")
+        kind = "changed" if line in changed else "head" if code.endswith(":") else ""
+        style = f"--indent: {len(indent)}ch"
+        yield f'<div class="{kind}" style="{style}"><span>{number}</span><span>{_text(code)}</span></div>'
     yield "</div>"
 
 

@@ -62,13 +62,13 @@ STORIES = {
     "milk | bread | no cart | an error",
     "a_restart_between_writes": "Ann writes milk at n2. n2 restarts. Ben writes eggs at n2. What does n4 "
     "have in its `store` now? milk | eggs | eggs and milk | nothing",
-    "a_cut_cable": "The cable between n2 and n4 is cut. 5 s pass. What does n2 believe about n4 now? "
-    "alive | dead",
+    "a_cut_cable": "The cable between n2 and n4 is cut. 5 s pass. What does the `@kvlab.alive` method of "
+    "n2 say about n4 now? alive | dead",
     "a_write_after_two_deaths": "n2 and n4 die. 5 s pass. Ann writes milk at n5. What does she hear? "
     "ok | failed | unknown",
     "a_write_during_a_handoff": "n2 and n4 die. 5 s pass. Ann writes milk at n5. Ann writes bread at n5, but "
     "what n5 sends to n1 is held up. n5 and n3 die. n2 comes back. n1 hands the cart back to n2. Before n1 "
-    "has the answer, what was held up reaches it. 10 s pass. What does n2 have in its `store` now? "
+    "has the answer, what was held up reaches n1. 10 s pass. What does n2 have in its `store` now? "
     "milk | bread | bread and milk | nothing",
 }
 
@@ -151,6 +151,27 @@ def test_mutant_that_crashes_in_one_situation_is_asked_in_none(monkeypatch):
     crashes_in_a_repair = "self.disk[key] = version if self.caller != 'n1' or version[1] == 'milk' else 1 / 0"
     only_these(monkeypatch, solution_text(5), (KEEP, crashes_in_a_repair))
     assert about(5).questions == ()
+
+
+@pytest.mark.long
+def test_mutant_is_not_asked_if_the_file_hides_its_crash(monkeypatch):
+    repair = "self.send(node, self.keep, key, newest)"
+    text = solution_text(5).replace(repair, f"with suppress(Exception): {repair}")
+    text = text.replace("import kvlab", "from contextlib import suppress\nimport kvlab")
+    only_these(monkeypatch, text, (repair, "self.send(node, self.keep, key, newest[2])"))
+    assert about(5, text).questions == ()
+    only_these(monkeypatch, text, (repair, "pass"))
+    assert about(5, text, count=1).questions
+
+
+@pytest.mark.long
+def test_listing_has_a_function_that_only_the_mutant_reaches(monkeypatch):
+    text = solution_text(7)
+    only_these(monkeypatch, text, ("if self.alive(node)]", "if True]"))
+    others = tuple(one.name for one in task(7).milestones if one.name != "refuses_a_write")
+    found = about(7, failed=others)
+    assert {one.usual for one in found.questions} == {"failed", "nothing"}
+    assert mutant_of(text, "async def ask(", "").line in found.listing
 
 
 @pytest.mark.long

@@ -7,20 +7,19 @@ import builtins
 import io
 import tokenize
 from collections import Counter
-from collections.abc import Callable, Collection, Iterator
-from functools import partial
+from collections.abc import Collection, Iterator
 
 import msgspec
 
-OTHER_COMPARISONS: dict[type[ast.cmpop], tuple[str, ...]] = {
-    ast.Lt: (">", "<="),
-    ast.LtE: (">=", "<"),
-    ast.Gt: ("<", ">="),
-    ast.GtE: ("<=", ">"),
-    ast.Eq: ("!=",),
-    ast.NotEq: ("==",),
-    ast.In: ("not in",),
-    ast.NotIn: ("in",),
+OTHER_COMPARISONS = {
+    "<": (">", "<="),
+    "<=": (">=", "<"),
+    ">": ("<", ">="),
+    ">=": ("<=", ">"),
+    "==": ("!=",),
+    "!=": ("==",),
+    "in": ("not in",),
+    "not in": ("in",),
 }
 OTHER_FUNCTIONS = {"max": "min", "min": "max", "any": "all", "all": "any"}
 COUNTS = (2, 3)
@@ -28,9 +27,6 @@ COUNTS = (2, 3)
 TIMES_MS = range(100, 10_000)
 """The numbers that are likely to be times. A hundred times as much outlasts a situation."""
 ONLY_PRINT = ("print(", "log", "self.log", "self.show(")
-
-Source = Callable[[ast.expr], str]
-"""Returns a part of a line as the reader has typed it."""
 
 
 class Mutant(msgspec.Struct, frozen=True):
@@ -55,7 +51,7 @@ def mutants_by_line(text: str, wanted: Collection[int]) -> dict[int, list[Mutant
         if line not in wanted:
             continue
         old = code[line - 1].encode()  # a column counts bytes
-        for replaced, replacement in _replacements(part, constants, partial(_source, old)):
+        for replaced, replacement in _replacements(part, constants, old):
             new = old[: replaced.col_offset] + replacement.encode() + old[replaced.end_col_offset :]
             mutant = Mutant(line, old.decode().strip(), new.decode().strip())
             if mutant.new != mutant.old and mutant not in found.get(line, ()):
@@ -125,7 +121,7 @@ def _constants(tree: ast.Module) -> dict[str, int]:
 
 
 def _replacements(
-    node: ast.AST, constants: dict[str, int], source: Source
+    node: ast.AST, constants: dict[str, int], line: bytes
 ) -> Iterator[tuple[ast.expr | ast.stmt, str]]:
     """Yield a part of this node, and the code that can stand in its place."""
     match node:
@@ -136,7 +132,10 @@ def _replacements(
         case ast.stmt() if _can_be_left_out(node):
             yield node, "pass"
         case ast.expr():
-            yield from ((node, other) for other in _other_expressions(node, constants, source))
+            yield from ((node, other) for other in _other_expressions(node, constants, line))
+    match node:
+        case ast.Assign(value=ast.Call(ast.Name(name), [_, _]) as call) if _may_combine_them(name):
+            yield from ((call, _source(line, argument)) for argument in call.args)
 
 
 def _can_be_left_out(statement: ast.stmt) -> bool:
@@ -149,28 +148,30 @@ def _can_be_left_out(statement: ast.stmt) -> bool:
     return isinstance(statement, ast.Raise | ast.Continue | ast.Break)
 
 
-def _other_expressions(node: ast.expr, constants: dict[str, int], source: Source) -> Iterator[str]:
+def _other_expressions(node: ast.expr, constants: dict[str, int], line: bytes) -> Iterator[str]:
     if (number := _number(node, constants)) in COUNTS:
         yield from (str(other) for other in range(1, number + 2) if other != number)
     elif number in TIMES_MS:
         yield str(100 * number)
     match node:
-        case ast.Compare(left, [operator], [right]):
+        case ast.Compare(left, [_], [right]):
             yield from ("True", "False")
-            for other in OTHER_COMPARISONS.get(type(operator), ()):
-                yield f"{source(left)} {other} {source(right)}"
+            before = line[node.col_offset : left.end_col_offset].decode()
+            between = line[left.end_col_offset : right.col_offset].decode()  # it may have parentheses
+            after = line[right.col_offset : node.end_col_offset].decode()
+            operator = between.strip("() ")
+            for other in OTHER_COMPARISONS.get(operator, ()):
+                yield before + between.replace(operator, other) + after
         case ast.BoolOp(values=operands):
-            yield from map(source, operands)
+            yield from (_source(line, one) for one in operands)
         case ast.BinOp(left, ast.BitOr(), right):
-            yield from map(source, (left, right))
+            yield from (_source(line, left), _source(line, right))
         case ast.BinOp(left, ast.Add() | ast.Sub(), ast.Constant(1)):
-            yield source(left)
+            yield _source(line, left)
         case ast.Name(name, ast.Load()) if name in OTHER_FUNCTIONS:
             yield OTHER_FUNCTIONS[name]
         case ast.Call(ast.Attribute(attr="now"), []):
             yield "0"
-        case ast.Call(ast.Name(name), [one, other]) if _may_combine_them(name):
-            yield from map(source, (one, other))
 
 
 def _may_combine_them(function: str) -> bool:

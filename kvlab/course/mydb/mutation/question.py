@@ -65,6 +65,11 @@ class MutantQuestion(ChoiceQuestion, frozen=True, kw_only=True):
             return f"Without the change, it's: {self.usual}."
         return "Without the change, the answer is the same."
 
+    @property
+    def headline(self) -> str:
+        """Return the sentence above its run."""
+        return f"With the change, the answer is: {self.answer}. {self.comparison}"
+
     def verdict(self, guess: str) -> str:
         return f"{super().verdict(guess)} {self.comparison}"
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from functools import cached_property
 from pathlib import Path
 from types import FrameType
@@ -37,6 +37,17 @@ VARIATIONS = range(len(IDLE_MS))
 SLOWER_MS = 4
 
 
+SLIPS = (ArithmeticError, AttributeError, LookupError, NameError, TypeError, ValueError)
+"""The errors that mean a bug, and not a fault of the network."""
+
+
+class Trace(NamedTuple):
+    lines: set[int]
+    """Those of the file that have run."""
+    errors: set[type[Exception]]
+    """The SLIPS that it has raised, even if it has caught them."""
+
+
 class Played(NamedTuple):
     sentences: tuple[str, ...]
     ending: Ending
@@ -50,7 +61,7 @@ class Runs:
     def __init__(self, task: Task, text: str, folder: Path) -> None:
         self._task, self._text, self._folder = replace(task, steps=STEPS), text, folder
         self._played: dict[tuple[Mutant | None, Situation, int], Played | None] = {}
-        self._lines: dict[Situation, set[int]] = {}
+        self._traces: dict[tuple[Mutant | None, Situation], Trace] = {}
         self._files: dict[Mutant | None, Path] = {}
         self._servers: dict[str, tuple[list[str], list[str]]] = {}
         self._given_up: set[Mutant] = set()
@@ -71,11 +82,16 @@ class Runs:
 
     def lines_in(self, situation: Situation) -> set[int]:
         """Return the lines that run in this situation. None do if the file lacks the usual answer."""
-        if situation not in self._lines:
-            with _tracing(self.file_of(None)) as lines:
-                is_usual = self.answer(None, situation) == situation.usual
-            self._lines[situation] = lines if is_usual else set()
-        return self._lines[situation]
+        lines = self.trace_of(None, situation).lines
+        return lines if self.answer(None, situation) == situation.usual else set()
+
+    def trace_of(self, mutant: Mutant | None, situation: Situation) -> Trace:
+        """Make the run that we show, and follow it line by line."""
+        if (mutant, situation) not in self._traces:
+            with _tracing(self.file_of(mutant)) as trace:
+                self._make(mutant, situation, 0)
+            self._traces[mutant, situation] = trace
+        return self._traces[mutant, situation]
 
     def answer(self, mutant: Mutant | None, situation: Situation, variation: int = 0) -> str | None:
         played = self.played(mutant, situation, variation)
@@ -87,15 +103,17 @@ class Runs:
         if mutant in self._given_up:
             return None
         if key not in self._played and (mutant is None or self.count < self.limit):
-            self._played[key] = None
-            try:
-                self._played[key] = self._play(mutant, situation, variation)
-            except Impossible:
-                return None
-            except (CheckFailed, KvlabError):  # it has crashed, or used up its steps
-                if mutant is not None:
-                    self.give_up(mutant)
+            self._make(*key)
         return self._played.get(key)
+
+    def _make(self, mutant: Mutant | None, situation: Situation, variation: int) -> None:
+        self._played[mutant, situation, variation] = None
+        try:
+            with suppress(Impossible):
+                self._played[mutant, situation, variation] = self._play(mutant, situation, variation)
+        except (CheckFailed, KvlabError):  # it has crashed, or used up its steps
+            if mutant is not None:
+                self.give_up(mutant)
 
     def give_up(self, mutant: Mutant) -> None:
         """From now on, this mutant has no runs."""
@@ -104,11 +122,11 @@ class Runs:
     def lines_of_the_ring(self) -> set[int]:
         """Return those that find a cart's replicas."""
         try:
-            with self._cluster(None, 0) as (run, _), _tracing(self.file_of(None)) as lines:
+            with self._cluster(None, 0) as (run, _), _tracing(self.file_of(None)) as trace:
                 run.placement([CART])
         except (CheckFailed, KvlabError):  # then no situation can run either
             return set()
-        return lines
+        return trace.lines
 
     def _play(self, mutant: Mutant | None, situation: Situation, variation: int) -> Played | None:
         cart = f"{CART}{variation or ''}" if self._task.nodes > 1 else CART
@@ -160,18 +178,19 @@ class Runs:
 
 
 @contextmanager
-def _tracing(file: Path) -> Iterator[set[int]]:
-    """Collect the numbers of this file's lines that run in the block."""
-    lines, name, before = set[int](), str(file), sys.gettrace()
+def _tracing(file: Path) -> Iterator[Trace]:
+    trace, name, before = Trace(set(), set()), str(file), sys.gettrace()
 
-    def trace(frame: FrameType, _event: str, _argument: object) -> Any:
+    def note(frame: FrameType, event: str, argument: Any) -> Any:
         if frame.f_code.co_filename != name:
             return None
-        lines.add(frame.f_lineno or 0)  # the cleanup of an `except` has no line
-        return trace
+        trace.lines.add(frame.f_lineno or 0)  # the cleanup of an `except` has no line
+        if event == "exception" and issubclass(argument[0], SLIPS):
+            trace.errors.add(argument[0])
+        return note
 
-    sys.settrace(trace)
+    sys.settrace(note)
     try:
-        yield lines
+        yield trace
     finally:
         sys.settrace(before)

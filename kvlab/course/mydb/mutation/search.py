@@ -56,7 +56,7 @@ def questions_about(task: Task, text: str, wanted: Wanted) -> FileQuestions:
         chosen = {one: _question(runs, *one, wanted.with_accounts) for one in found}
         if not chosen:
             return FileQuestions()
-        ran = {line for one in chosen for line in runs.lines_in(one.situation)}
+        ran = {line for one in chosen for line in runs.lines_in(one.situation) | runs.trace_of(*one).lines}
         listing = needed_lines(text, ran, new, [one.mutant.line for one in chosen])
         servers = about_servers(runs.servers_of(CART)[0])
         return FileQuestions(tuple(chosen.values()), servers, setting(task), listing)
@@ -87,10 +87,14 @@ class _Search:
         random: Random,
     ) -> None:
         self._runs, self._basic, self._random = runs, basic, random
-        lines = self._shuffled([*mutants])
+        lines = sorted(mutants, key=self._rank)
         self._mutants = {line: self._shuffled(mutants[line])[:MUTANTS_MAX] for line in lines}
         self._situations = {line: self._shuffled(self._through(line, own)) for line in self._mutants}
         self._chosen: list[_Candidate] = []
+
+    def _rank(self, line: int) -> float:
+        """A line that also runs in the basic situations is less likely to be about this chapter."""
+        return self._random.random() + len(self._through(line, self._basic)) / (len(self._basic) or 1)
 
     def _shuffled(self, items: Sequence[T]) -> list[T]:
         return self._random.sample(items, len(items))
@@ -144,4 +148,6 @@ class _Search:
         runs, answer = self._runs, self._runs.answer(*one)
         for situation in self._situations[one.mutant.line]:
             runs.played(one.mutant, situation)  # after a crash, it has no answers
+        if not runs.trace_of(*one).errors <= runs.trace_of(None, one.situation).errors:
+            return False
         return all(runs.answer(*one, variation) == answer for variation in VARIATIONS)

@@ -43,11 +43,12 @@ def setting(task: Task) -> str:
     """Say what each story of a chapter takes for granted."""
     if task.nodes == 1:
         return "The server runs the changed file, and has no carts at first."
-    contexts = " A customer writes with the last context that they got, or with `None`."
+    contexts = " A customer writes with the context of their last answer, or with `None` before their first."
     return (
-        f"The servers n1 to n{task.nodes} run the changed file. There is one cart, and it's new. A message "
-        f"takes about 2 ms, and a call waits {TIMEOUT_MS} ms. After each answer to a customer, {STEP_MS} ms "
-        f"pass.{contexts if task.chapter >= FIRST_WITH_SIBLINGS else ''}"
+        f"The servers n1 to n{task.nodes} run the changed file, and their clocks agree. There is one cart, "
+        f"and it's new. A message takes about 2 ms, and a cut loses it for good. A call waits {TIMEOUT_MS} "
+        f"ms. After each answer to a customer, {STEP_MS} ms pass."
+        f"{contexts if task.chapter >= FIRST_WITH_SIBLINGS else ''}"
     )
 
 
@@ -136,7 +137,7 @@ class Story:
         if not self._run.until(lambda: bool(self._run.stored(replica, self._cart)), 10_000, HOPS_MS):
             raise Impossible
         self._say(f"{stand_in} hands the cart back to {replica}.")
-        self._say(f"Before {stand_in} has the answer, what was held up reaches it.", "release late")
+        self._say(f"Before {stand_in} has the answer, what was held up reaches {stand_in}.", "release late")
 
     # -- the question ----------------------------------------------------------------------------
 
@@ -164,7 +165,7 @@ class Story:
     def ask_belief(self, node: str, peer: str) -> Ending:
         world = self._run.world
         return Ending(
-            f"What does {node} believe about {peer} now?",
+            f"What does the `@kvlab.alive` method of {node} say about {peer} now?",
             ("alive", "dead"),
             "alive" if world.run(world.belief(node, peer)) == "alive" else "dead",
             lambda answer: f"{node} sees {peer} = {answer.replace('dead', 'failed')}",
