@@ -103,6 +103,7 @@ def test_lab_offers_them_after_a_pass_and_plays_the_changed_file(mine, asked):
         await shows(pilot, app, "It works!")
         await pilot.press("space")
         await click_on(pilot, app, "Three questions about my file")
+        await pilot.press("enter")  # too early
         await shows(pilot, app, "question 1 of 3", f"Your line {first.mutant.line} is:", first.mutant.new)
         await pilot.press("3", "1")
         await shows(pilot, app, f"You said: an error. But it's: {first.answer}.")

@@ -105,7 +105,7 @@ class Db:
 
 
 def test_listing_has_what_the_questions_need_and_nothing_else():
-    ran = {10, 13, 15, 17, 19, 22, 26}
+    ran = {8, 10, 13, 15, 17, 19, 22, 26}
     lines = needed_lines(FILE, ran, new={22, 24, 26}, changed=[22])
     assert lines == (1, 2, 4, 5, 6, 7, 10, 12, 13, 16, 17, 18, 19, 20, 21, 22, 25, 26)
     assert 3 in needed_lines(FILE, ran, new={3}, changed=[3])

@@ -146,6 +146,15 @@ def test_no_question_has_a_mutant_that(change, monkeypatch):
     assert about(5).questions == ()
 
 
+def test_variations_force_each_order_of_two_answers_also_after_a_cut(tmp_path):
+    text = solution_text(5)
+    runs, first = Runs(task(5), text, tmp_path), "newest = next(iter(answers.values()))"
+    runs.limit = 10
+    mutant = mutant_of(text, "newest = max(answers.values())", first)
+    assert "heal\nslow" in runs.played(mutant, NAMED["a_repair"], 1).scenario
+    assert [runs.answer(mutant, NAMED["a_repair"], variation) for variation in (1, 5)] == ["milk", "bread"]
+
+
 @pytest.mark.long
 def test_mutant_that_crashes_in_one_situation_is_asked_in_none(monkeypatch):
     crashes_in_a_repair = "self.disk[key] = version if self.caller != 'n1' or version[1] == 'milk' else 1 / 0"

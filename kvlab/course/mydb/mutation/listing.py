@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Collection, Iterable, Iterator, Sequence
-from typing import TypeGuard
 
 ENTRIES = ("put", "get")
 
@@ -35,12 +34,16 @@ def needed_lines(text: str, ran: set[int], new: set[int], changed: Collection[in
         if isinstance(one, ast.ClassDef) and (_lines([one]) & lines or one.name in _names(needed)):
             fields = [field for field in one.body if isinstance(field, ast.AnnAssign)]
             lines |= {one.lineno} | _lines(fields)
-    rows, docstrings = text.split("\n"), _lines(filter(_is_a_docstring, ast.walk(tree))) - ran
-    return tuple(line for line in sorted(lines - docstrings) if rows[line - 1].strip()[:1] not in ("", "#"))
+    return tuple(sorted(lines - _lines_without_code(text, tree)))
 
 
-def _is_a_docstring(node: ast.AST) -> TypeGuard[ast.Expr]:
-    return isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant)
+def _lines_without_code(text: str, tree: ast.Module) -> set[int]:
+    starts = {number: row.strip()[:1] for number, row in enumerate(text.split("\n"), 1)}
+    texts = [
+        one for one in ast.walk(tree) if isinstance(one, ast.Expr) and isinstance(one.value, ast.Constant)
+    ]
+    docstrings = _lines(one for one in texts if starts[one.lineno] in "\"'")
+    return docstrings | {number for number, start in starts.items() if start in ("", "#")}
 
 
 def numbered(text: str, lines: Sequence[int]) -> Iterator[tuple[int, str]]:

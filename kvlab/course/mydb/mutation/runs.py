@@ -36,7 +36,6 @@ VARIATIONS = range(len(IDLE_MS))
 """Each differs in all that a story leaves open: the seed, the cart, the time, and which server is slowest."""
 SLOWER_MS = 4
 
-
 SLIPS = (ArithmeticError, AttributeError, LookupError, NameError, TypeError, ValueError)
 """The errors that mean a bug, and not a fault of the network."""
 
@@ -132,11 +131,10 @@ class Runs:
         cart = f"{CART}{variation or ''}" if self._task.nodes > 1 else CART
         replicas, others = self.servers_of(cart)
         servers = [*replicas, *(others[::-1] if variation % 2 else others)]
+        delays = [f"slow {servers[variation % len(servers)]} {SLOWER_MS}ms"] if variation else []
         with self._cluster(mutant, variation) as (run, config):
-            if variation:
-                run.do(f"slow {servers[variation % len(servers)]} {SLOWER_MS}ms")
-                run.wait(IDLE_MS[variation])
-            story = Story(run, self._task.chapter, cart, servers)
+            run.wait(IDLE_MS[variation])
+            story = Story(run, self._task.chapter, cart, servers, delays)
             ending = situation.steps(story)
             run.shop.judge(None)
         if METER.error is not None:  # the file has caught it

@@ -62,8 +62,12 @@ def about_servers(replicas: Sequence[str]) -> str:
 class Story:
     """a, b and c are the cart's replicas, and x and y the other servers."""
 
-    def __init__(self, run: Run, chapter: int, cart: str, servers: Sequence[str]) -> None:
-        self._run, self._chapter, self._cart = run, chapter, cart
+    def __init__(
+        self, run: Run, chapter: int, cart: str, servers: Sequence[str], delays: Sequence[str]
+    ) -> None:
+        """`delays` are lines of a scenario that the story doesn't mention. They last throughout."""
+        self._run, self._chapter, self._cart, self._delays = run, chapter, cart, delays
+        run.do(*delays)
         self.a, self.b, self.c, self.x, self.y = (*servers, *[""] * (5 - len(servers)))
         self.sentences: list[str] = []
         self._written: list[str] = []
@@ -95,7 +99,7 @@ class Story:
             self._run.cut_cable(node, other)
 
     def heal(self) -> None:
-        self._say("The network heals.", "heal")
+        self._say("The network heals.", "heal", *self._delays)
 
     def slow(self, node: str) -> None:
         self._say(f"From now on, messages to and from {node} take {SLOW_MS} ms longer.")

@@ -72,7 +72,8 @@ class QuestionsPage(BookPage):
     def blocks(self) -> Iterator[Block]:
         yield Heading(f"Your own file: question {self._shown + 1} of {COUNT}")
         if self._shown >= len(self._questions):
-            yield from (said(INTRO), said(SEARCHING, "dim"))
+            wait = CallPage(self._context.changed, label="wait")  # or a second Enter would close the page
+            yield from (said(INTRO), Button(SEARCHING, wait))
             return
         question = self._questions[self._shown]
         if isinstance(question, MutantQuestion):
