@@ -165,7 +165,7 @@ class SourceIndex:
             case ast.Try() | ast.TryStar():
                 self._add_block([*tree.body, *tree.orelse], function, guards, is_cleanup=is_cleanup)
                 for handler in tree.handlers:
-                    name = ast.Name(handler.name, ast.Store()) if handler.name else None
+                    name = ast.Name(handler.name, ast.Store(), end_lineno=0) if handler.name else None
                     add_branches(
                         add(StatementKind.HANDLER, handler.lineno, handler.type, name), handler.body, []
                     )

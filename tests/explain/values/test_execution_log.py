@@ -344,3 +344,8 @@ def test_the_guards_of_a_statement_include_the_clauses_that_could_have_left_its_
 def test_the_variables_of_a_comprehension_are_not_those_of_its_function():
     statement = index_of("x = [y for y in z if y > w]").at[1]
     assert (statement.reads, statement.binds) == (["z", "w"], ["x"])
+
+
+def test_handler_that_names_its_error_is_a_statement():
+    index = index_of("def f():\n    try:\n        g()\n    except KeyError as error:\n        h(error)\n")
+    assert [(one.line, one.last_line) for one in index.statements] == [(3, 3), (4, 4), (5, 5)]
