@@ -105,6 +105,6 @@ def _show_the_run(of: Exercise, text: str, question: ChoiceQuestion) -> None:
     if isinstance(question, MutantQuestion):
         click.echo("   The run:")
         with saved_as(of.piece, question.mutant.applied_to(text)) as file:
-            account = account_of(question.scenario, file)
+            account = *account_of(question.scenario, file), *account
     for sentence in account:
         click.echo(wrapped(without_controls(sentence), "     "))

@@ -188,6 +188,7 @@ def story_of_replay(replay: Replay) -> tuple[SceneEvent, ...]:
     record, findings = replay.record, Findings(replay)
     if replay.report.failure is not None:
         return explained(violation_of(replay.report.failure), record, findings).events
+    findings.people.make_up_none(None, "")
     state = NodeState(record)
     return tuple(story_of(EventList(Recording(record, findings), RunIndex(record, None, state), state)))
 

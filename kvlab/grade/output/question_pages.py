@@ -20,6 +20,10 @@ SHEETS, KEY = "questions.html", "questions-key.html"
 ONE_COLUMN_MAX = 60
 """The lines of code that fit on a page without two columns."""
 
+_ABOUT_THE_KEY = (
+    "Each answer comes from a run of the changed file, which ends with the story. A server “stores” what is "
+    "in its `self.store`, so a hint in another table isn't mentioned."
+)
 _ROOM_FOR_A_REASON = '<p class="lines">Why?</p>' + 2 * '<p class="lines"></p>'
 _STYLE = """<style>
 @page { margin: 14mm; }
@@ -37,7 +41,7 @@ section p { margin: 0.35em 0; } .question { margin: 0.9em 0; }
   overflow-wrap: anywhere; }
 .listing .changed { font-weight: bold; } .listing .head { break-after: avoid; }
 .key { break-inside: avoid; }
-@media print { body { font-size: 10pt; line-height: 1.3; padding: 0; } h1, .screen { display: none; }
+@media print { body { font-size: 10pt; line-height: 1.3; padding: 0; } h1 { display: none; }
   section h2 { margin: 0 0 0.4em; break-after: avoid; } .key { margin-bottom: 1.5em; }
   .sheet + .sheet, .code { break-before: page; }
   .long { --scale: 0.5; columns: 2; column-fill: auto; font-size: 7pt; } }
@@ -46,11 +50,11 @@ section p { margin: 0.35em 0; } .question { margin: 0.9em 0; }
 
 def write_question_pages(out: Path, sheets: Sequence[Sheet]) -> Iterator[str]:
     """Write both documents. Yields what to say about them."""
+    asked = [row for place, one in enumerate(sheets) for row in _sheet(place, one)]
+    answered = [row for one in sheets for row in _key(one)]
     documents = {
-        SHEETS: page(
-            "Questions about your own file", [_STYLE, *(row for one in sheets for row in _sheet(one))]
-        ),
-        KEY: page("The key to the questions", [_STYLE, *(row for one in sheets for row in _key(one))]),
+        SHEETS: page("Questions about your own file", [_STYLE, *asked]),
+        KEY: page("The key to the questions", [_STYLE, f"<p>{sentence(_ABOUT_THE_KEY)}</p>", *answered]),
     }
     for name, text in documents.items():
         path, data = out / name, text.encode(errors="replace")
@@ -75,11 +79,12 @@ def _text(text: str) -> str:
     return escape(without_controls(text))
 
 
-def _sheet(sheet: Sheet) -> Iterator[str]:
+def _sheet(place: int, sheet: Sheet) -> Iterator[str]:
     found = sheet.found
-    footer = f'@bottom-right {{ content: "sheet {sheet.code}"; font: 8pt sans-serif; }}'
-    yield f'<section class="sheet" style="page: s{sheet.code}">{_head(sheet)}'
-    yield f"<style>@page s{sheet.code} {{ {footer} }}</style>"
+    name = "".join(f"\\{ord(letter):06x}" for letter in without_controls(sheet.student))  # CSS escapes
+    footer = f'@bottom-right {{ content: "{name}"; font: 8pt sans-serif; }}'
+    yield f'<section class="sheet" style="page: s{place}">{_head(sheet)}'
+    yield f"<style>@page s{place} {{ {footer} }}</style>"
     if found.questions:
         yield (
             "<p>Each question changes one line of your file, and begins with new servers. Some changes make "
@@ -102,7 +107,7 @@ def _sheet(sheet: Sheet) -> Iterator[str]:
 
 def _listing(sheet: Sheet) -> Iterator[str]:
     changed = {one.mutant.line for one in sheet.found.questions}
-    yield "<p>These are the parts of your file that you need. The others work as their chapters ask.</p>"
+    yield "<p>This is the part of your file that the questions are about.</p>"
     yield f'<div class="listing{" long" * (len(sheet.found.listing) > ONE_COLUMN_MAX)}">'
     for line, row in numbered(sheet.text, sheet.found.listing):
         number, indent, code = re.split(r"(?<=\d) ( *)", row, maxsplit=1) if row else ("", "", "")

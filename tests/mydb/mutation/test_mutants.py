@@ -14,7 +14,7 @@ def all_mutants(text):
 
 
 def changes(line):
-    text = f"R, LONG_MS = 2, 500\nasync def f():\n  for _ in ():\n    {line}\n"
+    text = f"R, LONG_MS, F = 2, 500, 2.0\nasync def f():\n  for _ in ():\n    {line}\n"
     return {one.new for one in all_mutants(text) if one.line == 4}
 
 
@@ -36,6 +36,7 @@ def changes(line):
         ("x = send(owed(a, b))", set()),
         ("x = 3", {"x = 1", "x = 2", "x = 4"}),
         ("x = self.R", {"x = 1", "x = 3"}),
+        ("x = F", set()),
         ("x = self.now()", {"x = 0"}),
         ("x = f(need=len(a))", {"x = f(need=1)", "x = f(need=2)", "x = f(need=3)"}),
         ("x = f(need=R)", {"x = f(need=1)", "x = f(need=3)"}),
@@ -75,7 +76,7 @@ def test_line_is_new_unless_only_its_indent_or_its_comment_is():
 
 
 FILE = '''\
-BASE = 1
+BASE: int = 1
 W = BASE + 1
 UNUSED = 5
 class Copy:

@@ -2,8 +2,9 @@
 
 import pytest
 
+from kvlab.course.mydb.mutation import account, search
 from kvlab.course.mydb.mutation import runs as runs_module
-from kvlab.course.mydb.mutation import search
+from kvlab.course.mydb.mutation.account import effects_of
 from kvlab.course.mydb.mutation.fallback import usual_questions
 from kvlab.course.mydb.mutation.mutants import Mutant
 from kvlab.course.mydb.mutation.question import FileQuestions, Wanted
@@ -110,6 +111,7 @@ def test_three_questions_change_new_lines_and_their_runs_give_the_answers():
         assert one.mutant.old not in solution_text(4)
         assert one.mutant.line in found.listing
         assert "Ann writes 'milk'" in " ".join(one.account)
+        assert "Cleo" not in " ".join(one.account)
         result = result_of(5, one.mutant.applied_to(text), one.scenario)
         assert result is (Result.FAILS if one.goes_wrong else Result.PASSES)
 
@@ -179,7 +181,7 @@ def test_listing_has_a_function_that_only_the_mutant_reaches(monkeypatch):
     only_these(monkeypatch, text, ("if self.alive(node)]", "if True]"))
     others = tuple(one.name for one in task(7).milestones if one.name != "refuses_a_write")
     found = about(7, failed=others)
-    assert {one.usual for one in found.questions} == {"failed", "nothing"}
+    assert [one.usual for one in found.questions] == ["failed"]
     assert mutant_of(text, "async def ask(", "").line in found.listing
 
 
@@ -191,8 +193,35 @@ def test_question_without_harm_prefers_a_story_that_can_end_both_ways(monkeypatc
         found for seed in "123" if not (found := about(5, seed=seed, count=1).questions[0]).goes_wrong
     )
     assert first.mutant.new == "if True:"
+    assert first.account[-1].startswith(f"Line {first.mutant.line} matters for this rule: A read repairs")
     assert first.story[-1] == "Ben reads the cart at n1."
     assert first.verdict(first.answer) == f"Yes: {first.answer}. Without the change, the answer is the same."
+
+
+@pytest.mark.long
+def test_same_code_in_other_words_is_no_question_and_no_mutant_is_asked_twice(monkeypatch):
+    line = "if answer != newest:"
+    only_these(monkeypatch, solution_text(5), (line, "if not answer == newest:"), (line, "if False:"))
+    assert [one.mutant.new for one in about(5).questions] == ["if False:"]
+
+
+def test_effects_name_the_nearest_lines():
+    effects = effects_of(Mutant(3, "", ""), "a\n b\nc\nd\ne", before={1, 2, 3, 4}, after={0, 4, 5})
+    assert [*effects] == [
+        "With the change, line 2 never runs: `b`.",
+        "With the change, line 5 runs too: `e`.",
+    ]
+
+
+def test_bug_in_the_account_costs_only_the_account(monkeypatch):
+    monkeypatch.setattr(account, "story_of_replay", None)
+    (question,) = about(1, count=1, with_accounts=True).questions
+    assert question.account[0].startswith("The steps of this run are missing: kvlab's explanation has a bug")
+
+
+def test_hint_in_another_table_is_not_looked_for_in_the_store(tmp_path):
+    runs = Runs(task(8), solution_text(7), tmp_path)  # there, no stand-in has a copy
+    assert runs.played(None, NAMED["after_all_handoffs"]) is None
 
 
 def test_search_ends_with_its_budget(monkeypatch):

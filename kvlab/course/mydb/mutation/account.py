@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from pathlib import Path
 
 from kvlab.course.mydb.harness import CART
+from kvlab.course.mydb.mutation.mutants import Mutant
 from kvlab.course.runner import restrictions
-from kvlab.explain.no_steps import NoSteps
+from kvlab.explain.no_steps import ANOTHER_WAY, NoSteps
 from kvlab.explain.pipeline import replay_of, story_of_replay
+from kvlab.explain.recording.replay import Replay
 from kvlab.script.commands import StartCluster
 from kvlab.script.parse import parse
 
@@ -15,9 +18,21 @@ from kvlab.script.parse import parse
 def account_of(scenario_text: str, file: Path) -> tuple[str, ...]:
     """Return the sentences, or one that says why there are none. This runs the file twice."""
     scenario = parse(scenario_text, "the question")
-    with restrictions.around(file):
-        config = StartCluster(str(file), scenario.cluster.given).config()
-        replay = replay_of(scenario, config, follow=CART.encode())
-    if replay is None or isinstance(replay, NoSteps):
-        return (f"kvlab can't tell this run: {replay.reason if replay else 'its servers did not start.'}",)
-    return tuple(event.text for event in story_of_replay(replay))
+    try:
+        with restrictions.around(file):
+            config = StartCluster(str(file), scenario.cluster.given).config()
+            replay = replay_of(scenario, config, follow=CART.encode())
+        if isinstance(replay, Replay):
+            return tuple(event.text for event in story_of_replay(replay))
+    except Exception as error:  # the answer is certain, and must not get lost
+        replay = NoSteps.after(error)
+    return (f"The steps of this run are missing: {(replay or ANOTHER_WAY).reason}",)
+
+
+def effects_of(mutant: Mutant, text: str, before: set[int], after: set[int]) -> Iterator[str]:
+    """Name the nearest line that only runs `before` the change, and the nearest that only runs `after` it."""
+    rows = text.split("\n")
+    for lines, words in ((before - after, "never runs"), (after - before, "runs too")):
+        if lines := lines - {0, mutant.line}:
+            line = min(sorted(lines), key=lambda line: abs(line - mutant.line))
+            yield f"With the change, line {line} {words}: `{rows[line - 1].strip()}`."

@@ -27,7 +27,7 @@ class Wanted(msgspec.Struct, frozen=True, kw_only=True):
     """The milestones that it doesn't pass."""
     count: int = COUNT
     with_accounts: bool = False
-    """An account can take seconds."""
+    """Also tell the steps of each run. That can take seconds."""
 
 
 class ChoiceQuestion(msgspec.Struct, frozen=True, kw_only=True):
@@ -37,7 +37,7 @@ class ChoiceQuestion(msgspec.Struct, frozen=True, kw_only=True):
     answer: str
     """The choice that a run has given."""
     account: tuple[str, ...] = ()
-    """What happens in that run."""
+    """What happens in that run, and why."""
 
     def verdict(self, guess: str) -> str:
         return f"Yes: {guess}." if guess == self.answer else f"You said: {guess}. But it's: {self.answer}."

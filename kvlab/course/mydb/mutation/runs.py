@@ -23,6 +23,7 @@ from kvlab.course.projects.failure_report import cluster_line, joined
 from kvlab.course.projects.harness import CheckFailed, Visit
 from kvlab.course.projects.run_checks import FIRST_WITH_A_RING, FIXED_SEED, cluster_of
 from kvlab.course.projects.step_budget import METER
+from kvlab.course.projects.traffic import recording
 from kvlab.course.runner import restrictions
 from kvlab.errors import KvlabError
 from kvlab.world.print_capture import without_await_warnings
@@ -52,13 +53,14 @@ class Played(NamedTuple):
     ending: Ending
     scenario: str
     """Its last line expects the usual answer."""
+    messages: int
 
 
 class Runs:
     """The runs of one text. Each mutant gets a file in `folder`, and each run is made once."""
 
     def __init__(self, task: Task, text: str, folder: Path) -> None:
-        self._task, self._text, self._folder = replace(task, steps=STEPS), text, folder
+        self._task, self.text, self._folder = replace(task, steps=STEPS), text, folder
         self._played: dict[tuple[Mutant | None, Situation, int], Played | None] = {}
         self._traces: dict[tuple[Mutant | None, Situation], Trace] = {}
         self._files: dict[Mutant | None, Path] = {}
@@ -76,7 +78,7 @@ class Runs:
             file = self._folder / str(len(self._files)) / self._task.piece
             self._files[mutant] = file
             file.parent.mkdir()
-            file.write_text(mutant.applied_to(self._text) if mutant else self._text, encoding="utf-8-sig")
+            file.write_text(mutant.applied_to(self.text) if mutant else self.text, encoding="utf-8-sig")
         return self._files[mutant]
 
     def lines_in(self, situation: Situation) -> set[int]:
@@ -95,6 +97,13 @@ class Runs:
     def answer(self, mutant: Mutant | None, situation: Situation, variation: int = 0) -> str | None:
         played = self.played(mutant, situation, variation)
         return played and played.ending.answer
+
+    def differs(self, mutant: Mutant, situation: Situation) -> bool:
+        """Return whether it has another answer than the unchanged file, or sends more or fewer messages."""
+        one, other = self.played(mutant, situation), self.played(None, situation)
+        if one is None or other is None:
+            return False
+        return (one.ending.answer, one.messages) != (other.ending.answer, other.messages)
 
     def played(self, mutant: Mutant | None, situation: Situation, variation: int = 0) -> Played | None:
         """Return None if there is no run, or if its answer is none of the choices."""
@@ -132,11 +141,10 @@ class Runs:
         replicas, others = self.servers_of(cart)
         servers = [*replicas, *(others[::-1] if variation % 2 else others)]
         delays = [f"slow {servers[variation % len(servers)]} {SLOWER_MS}ms"] if variation else []
-        with self._cluster(mutant, variation) as (run, config):
+        with self._cluster(mutant, variation) as (run, config), recording(run.world) as messages:
             run.wait(IDLE_MS[variation])
             story = Story(run, self._task.chapter, cart, servers, delays)
             ending = situation.steps(story)
-            run.shop.judge(None)
         if METER.error is not None:  # the file has caught it
             raise METER.error
         if ending.answer not in ending.choices:
@@ -147,7 +155,7 @@ class Runs:
         scenario = "".join(
             f"{line}\n" for line in (*lines, *([] if is_the_read else [last]), f"expect {usual}")
         )
-        return Played(tuple(story.sentences), ending, scenario)
+        return Played(tuple(story.sentences), ending, scenario, len(messages))
 
     def servers_of(self, cart: str) -> tuple[list[str], list[str]]:
         """Return the replicas that the unchanged file names, and the other servers."""

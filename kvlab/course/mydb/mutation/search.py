@@ -18,7 +18,7 @@ from random import Random
 from typing import NamedTuple, TypeVar
 
 from kvlab.course.mydb.harness import CART
-from kvlab.course.mydb.mutation.account import account_of
+from kvlab.course.mydb.mutation.account import account_of, effects_of
 from kvlab.course.mydb.mutation.listing import needed_lines
 from kvlab.course.mydb.mutation.mutants import Mutant, mutants_by_line, new_lines
 from kvlab.course.mydb.mutation.question import FileQuestions, MutantQuestion, Wanted
@@ -42,6 +42,12 @@ class _Candidate(NamedTuple):
     situation: Situation
 
 
+class _Chosen(NamedTuple):
+    asked: _Candidate
+    killed: _Candidate
+    """It shows what the line is for. If the question's mutant is killed, the two are the same."""
+
+
 def questions_about(task: Task, text: str, wanted: Wanted) -> FileQuestions:
     """The text must be one that the checks could run."""
     new = new_lines(text, wanted.earlier) & new_lines(text, task.starter_text)
@@ -52,8 +58,8 @@ def questions_about(task: Task, text: str, wanted: Wanted) -> FileQuestions:
         if task.step > LAST_ABOUT_THE_RING:
             new -= runs.lines_of_the_ring()
         search = _Search(runs, mutants_by_line(text, new), own, basic, Random(wanted.seed))
-        found = islice(search.candidates(), wanted.count)
-        chosen = {one: _question(runs, *one, wanted.with_accounts) for one in found}
+        found = islice(search.chosen(), wanted.count)
+        chosen = {one.asked: _question(task, runs, one, wanted.with_accounts) for one in found}
         if not chosen:
             return FileQuestions()
         ran = {line for one in chosen for line in runs.lines_in(one.situation) | runs.trace_of(*one).lines}
@@ -62,9 +68,13 @@ def questions_about(task: Task, text: str, wanted: Wanted) -> FileQuestions:
         return FileQuestions(tuple(chosen.values()), servers, setting(task), listing)
 
 
-def _question(runs: Runs, mutant: Mutant, situation: Situation, with_account: bool) -> MutantQuestion:
+def _question(task: Task, runs: Runs, chosen: _Chosen, with_account: bool) -> MutantQuestion:
+    mutant, situation = chosen.asked
     played = runs.played(mutant, situation)
     assert played is not None
+    account = account_of(played.scenario, runs.file_of(mutant)) if with_account else ()
+    effects = effects_of(mutant, runs.text, runs.lines_in(situation), runs.trace_of(mutant, situation).lines)
+    rule = task.milestone(chosen.killed.situation.milestone).rule
     return MutantQuestion(
         mutant=mutant,
         story=played.sentences,
@@ -73,7 +83,7 @@ def _question(runs: Runs, mutant: Mutant, situation: Situation, with_account: bo
         answer=played.ending.answer,
         usual=situation.usual,
         scenario=played.scenario,
-        account=account_of(played.scenario, runs.file_of(mutant)) if with_account else (),
+        account=(*account, *effects, f"Line {mutant.line} matters for this rule: {rule}"),
     )
 
 
@@ -90,7 +100,7 @@ class _Search:
         lines = sorted(mutants, key=self._rank)
         self._mutants = {line: self._shuffled(mutants[line])[:MUTANTS_MAX] for line in lines}
         self._situations = {line: self._shuffled(self._through(line, own)) for line in self._mutants}
-        self._chosen: list[_Candidate] = []
+        self._asked: list[_Candidate] = []
 
     def _rank(self, line: int) -> float:
         """A line that also runs in the basic situations is less likely to be about this chapter."""
@@ -102,27 +112,26 @@ class _Search:
     def _through(self, line: int, situations: Sequence[Situation]) -> list[Situation]:
         return [one for one in situations if line in self._runs.lines_in(one)]
 
-    def candidates(self) -> Iterator[_Candidate]:
+    def chosen(self) -> Iterator[_Chosen]:
         """Yield up to three. Without one of the wanted kind, the other kind will do."""
         for goes_wrong in self._shuffled([True, False, self._random.choice((True, False))]):
             self._runs.limit = self._runs.count + RUNS_MAX
-            used = [one.mutant.line for one in self._chosen]
+            used = [one.mutant.line for one in self._asked]
             lines = sorted(self._mutants, key=used.__contains__)
             if found := next(chain(self._new(lines, goes_wrong), self._new(lines, not goes_wrong)), None):
-                self._chosen.append(found)
+                self._asked.append(found.asked)
                 yield found
 
-    def _new(self, lines: Sequence[int], goes_wrong: bool) -> Iterator[_Candidate]:
-        """Yield those with a situation that no earlier question has. New mutants come first."""
-        taken = {part for one in self._chosen for part in one}
+    def _new(self, lines: Sequence[int], goes_wrong: bool) -> Iterator[_Chosen]:
+        """Yield those that share no mutant and no situation with an earlier question."""
+        taken = {part for one in self._asked for part in one}
         for line in lines:
-            free = [one for one in self._pairs(line) if one.situation not in taken]
-            free.sort(key=lambda one: one.mutant in taken)
+            free = [one for one in self._pairs(line) if taken.isdisjoint(one)]
             if goes_wrong:
-                yield from filter(self._is_killed, free)
+                yield from (_Chosen(one, one) for one in free if self._is_killed(one))
             elif any(map(self._is_usual, free)) and (killed := self._first_killed(line)):
-                free.sort(key=lambda one: (one.mutant in taken, one.situation != killed.situation))
-                yield from (one for one in free if self._is_usual(one) and self._is_fair(one))
+                free.sort(key=lambda one: one.situation != killed.situation)  # that story can end both ways
+                yield from (_Chosen(one, killed) for one in free if self._survives(one))
 
     def _pairs(self, line: int) -> list[_Candidate]:
         return [_Candidate(*pair) for pair in product(self._mutants[line], self._situations[line])]
@@ -132,6 +141,12 @@ class _Search:
 
     def _is_usual(self, one: _Candidate) -> bool:
         return self._runs.answer(*one) == one.situation.usual
+
+    def _survives(self, one: _Candidate) -> bool:
+        """It must still do something else than the file, or it may be the same code in other words."""
+        if not (self._is_usual(one) and self._is_fair(one)):
+            return False
+        return any(self._runs.differs(one.mutant, other) for other in self._situations[one.mutant.line])
 
     def _is_killed(self, one: _Candidate) -> bool:
         if self._runs.answer(*one) in (None, one.situation.usual):

@@ -368,6 +368,7 @@ def a_handoff(s: Story) -> Ending:
 @situation(8, "deletes_its_hint", NOTHING)
 def after_all_handoffs(s: Story) -> Ending:
     _leave_hints(s)
+    s.require_copy(s.x)
     s.restart(s.a, s.b)
     s.wait(HANDOFF_S)
     return s.ask_stored(s.x)

@@ -133,6 +133,11 @@ class Story:
         self.write(value, via, by)
         self.sentences[-1] = f"{by} writes {value} at {via}, but what {via} sends to {node} is held up."
 
+    def require_copy(self, node: str) -> None:
+        """Go on only if this server has the cart in its `store`. A file may keep its hints elsewhere."""
+        if not self._run.stored(node, self._cart):
+            raise Impossible
+
     def deliver(self) -> None:
         self._say("What was held up arrives.", "release late", f"wait {STEP_MS}ms")
 

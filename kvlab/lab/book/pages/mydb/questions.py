@@ -98,8 +98,9 @@ class QuestionsPage(BookPage):
 
     def _verdict(self, asked: Block, question: ChoiceQuestion) -> Iterator[Block]:
         guess = self._guesses[self._shown]
+        account = without_controls(" ".join(question.account)).replace("`", "")
         verdict = said(question.verdict(guess), "green" if guess == question.answer else "red")
-        yield Group([asked, verdict, *(said(one.replace("`", "")) for one in question.account)], tight=True)
+        yield Group([asked, verdict, said(account)], tight=True)
         buttons: list[Block] = []
         if isinstance(question, MutantQuestion):
             buttons.append(
