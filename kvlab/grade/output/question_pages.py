@@ -21,8 +21,8 @@ ONE_COLUMN_MAX = 60
 """The lines of code that fit on a page without two columns."""
 
 _ABOUT_THE_KEY = (
-    "Each answer comes from a run of the changed file, which ends with the story. A server “stores” what is "
-    "in its `self.store`, so a hint in another table isn't mentioned."
+    "Each answer comes from a run of the changed file. There, the cart is cart:42, and a wrong answer is "
+    "“the failure”. A server “stores” what is in its `self.store`, so a hint in another table isn't told."
 )
 _ROOM_FOR_A_REASON = '<p class="lines">Why?</p>' + 2 * '<p class="lines"></p>'
 _STYLE = """<style>
@@ -134,8 +134,9 @@ def _key(sheet: Sheet) -> Iterator[str]:
         answer = f"<b>{_choice(one, one.answer)}.</b>"
         if isinstance(one, MutantQuestion):
             answer += f" {escape(one.comparison)}"
+        asked = sentence(" ".join([*one.story, one.question]))
         yield (
-            f'<div class="question"><p><b>{number}.</b> {sentence(one.question)} {answer}</p>'
-            f"{_change(one)}<p>{sentence(without_controls(' '.join(one.account)))}</p></div>"
+            f'<div class="question"><p><b>{number}.</b> {asked}</p>{_change(one)}<p>{answer}</p>'
+            f"<p>{sentence(without_controls(' '.join(one.account)))}</p></div>"
         )
     yield "</section>"

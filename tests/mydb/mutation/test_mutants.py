@@ -79,16 +79,16 @@ FILE = '''\
 BASE: int = 1
 W = BASE + 1
 UNUSED = 5
+@dataclass
 class Copy:
     value: str
 class Db:
     async def put(self):
         """Two are enough."""
-        # really
-        self.ask(W, Copy)
-
-    def ask(self):
-        self.far()
+        self.ask(W,
+            # really
+            Copy)
+    def ask(self): self.far()
     def far(self):
         pass
     def run(self):
@@ -106,9 +106,9 @@ class Db:
 
 
 def test_listing_has_what_the_questions_need_and_nothing_else():
-    ran = {8, 10, 13, 15, 17, 19, 22, 26}
+    ran = {9, 10, 13, 15, 17, 19, 22, 26}
     lines = needed_lines(FILE, ran, new={22, 24, 26}, changed=[22])
-    assert lines == (1, 2, 4, 5, 6, 7, 10, 12, 13, 16, 17, 18, 19, 20, 21, 22, 25, 26)
+    assert lines == (1, 2, 4, 5, 6, 7, 8, 10, 12, 13, 16, 17, 18, 19, 20, 21, 22, 25, 26)
     assert 3 in needed_lines(FILE, ran, new={3}, changed=[3])
 
 

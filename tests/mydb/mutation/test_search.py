@@ -111,6 +111,7 @@ def test_three_questions_change_new_lines_and_their_runs_give_the_answers():
         assert one.mutant.old not in solution_text(4)
         assert one.mutant.line in found.listing
         assert "Ann writes 'milk'" in " ".join(one.account)
+        assert ("can go wrong in a story" in one.account[-1]) <= (not one.goes_wrong)
         assert "Cleo" not in " ".join(one.account)
         result = result_of(5, one.mutant.applied_to(text), one.scenario)
         assert result is (Result.FAILS if one.goes_wrong else Result.PASSES)
@@ -193,7 +194,7 @@ def test_question_without_harm_prefers_a_story_that_can_end_both_ways(monkeypatc
         found for seed in "123" if not (found := about(5, seed=seed, count=1).questions[0]).goes_wrong
     )
     assert first.mutant.new == "if True:"
-    assert first.account[-1].startswith(f"Line {first.mutant.line} matters for this rule: A read repairs")
+    assert first.account[-1].startswith("The story is about this rule: A read repairs")
     assert first.story[-1] == "Ben reads the cart at n1."
     assert first.verdict(first.answer) == f"Yes: {first.answer}. Without the change, the answer is the same."
 
@@ -206,6 +207,7 @@ def test_same_code_in_other_words_is_no_question_and_no_mutant_is_asked_twice(mo
 
 
 def test_effects_name_the_nearest_lines():
+    assert not [*effects_of(Mutant(1, "", ""), "", before={12}, after=set())]
     effects = effects_of(Mutant(3, "", ""), "a\n b\nc\nd\ne", before={1, 2, 3, 4}, after={0, 4, 5})
     assert [*effects] == [
         "With the change, line 2 never runs: `b`.",

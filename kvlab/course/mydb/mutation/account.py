@@ -14,6 +14,9 @@ from kvlab.explain.recording.replay import Replay
 from kvlab.script.commands import StartCluster
 from kvlab.script.parse import parse
 
+NEAR = 10
+"""How many lines from the change an effect may be. One further away would only distract."""
+
 
 def account_of(scenario_text: str, file: Path) -> tuple[str, ...]:
     """Return the sentences, or one that says why there are none. This runs the file twice."""
@@ -33,6 +36,6 @@ def effects_of(mutant: Mutant, text: str, before: set[int], after: set[int]) -> 
     """Name the nearest line that only runs `before` the change, and the nearest that only runs `after` it."""
     rows = text.split("\n")
     for lines, words in ((before - after, "never runs"), (after - before, "runs too")):
-        if lines := lines - {0, mutant.line}:
-            line = min(sorted(lines), key=lambda line: abs(line - mutant.line))
+        if near := [line for line in sorted(lines) if line and 0 < abs(line - mutant.line) <= NEAR]:
+            line = min(near, key=lambda line: abs(line - mutant.line))
             yield f"With the change, line {line} {words}: `{rows[line - 1].strip()}`."

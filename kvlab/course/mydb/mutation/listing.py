@@ -33,7 +33,7 @@ def needed_lines(text: str, ran: set[int], new: set[int], changed: Collection[in
     for one in parts:
         if isinstance(one, ast.ClassDef) and (_lines([one]) & lines or one.name in _names(needed)):
             fields = [field for field in one.body if isinstance(field, ast.AnnAssign)]
-            lines |= {one.lineno} | _lines(fields)
+            lines |= {*range(min(_lines([one])), one.lineno + 1)} | _lines(fields)  # with its decorators
     return tuple(sorted(lines - _lines_without_code(text, tree)))
 
 

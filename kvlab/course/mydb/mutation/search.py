@@ -75,6 +75,8 @@ def _question(task: Task, runs: Runs, chosen: _Chosen, with_account: bool) -> Mu
     account = account_of(played.scenario, runs.file_of(mutant)) if with_account else ()
     effects = effects_of(mutant, runs.text, runs.lines_in(situation), runs.trace_of(mutant, situation).lines)
     rule = task.milestone(chosen.killed.situation.milestone).rule
+    elsewhere = f"A change of line {mutant.line} can go wrong in a story"
+    about = "The story is" if chosen.killed.situation == situation else elsewhere
     return MutantQuestion(
         mutant=mutant,
         story=played.sentences,
@@ -83,7 +85,7 @@ def _question(task: Task, runs: Runs, chosen: _Chosen, with_account: bool) -> Mu
         answer=played.ending.answer,
         usual=situation.usual,
         scenario=played.scenario,
-        account=(*account, *effects, f"Line {mutant.line} matters for this rule: {rule}"),
+        account=(*account, *effects, f"{about} about this rule: {rule}"),
     )
 
 
