@@ -85,7 +85,7 @@ def _questions(of: Exercise, text: str, wanted: Wanted) -> Generator[ChoiceQuest
             process.kill()
     yield from found.questions[len(first.questions) :]
     if found.missing:
-        say(f"\n{found.shortage}")
+        say(f"\n{found.shortage} {found.error}".rstrip())
         yield from usual_questions(task_named(str(of.key)).chapter, found.missing)
 
 

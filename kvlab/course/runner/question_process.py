@@ -43,5 +43,5 @@ def search_in_a_process(
     if output.code == Ending.MEMORY:
         return FileQuestions(problem="a changed file used up all its memory")
     if output.code == Ending.BUG:
-        return FileQuestions(problem=f"the search has a bug ({output.stderr.rpartition(chr(10))[2]})")
+        return FileQuestions(problem="kvlab has a bug", error=output.stderr.rpartition("\n")[2])
     return FileQuestions(problem="the process of the search ended too early")

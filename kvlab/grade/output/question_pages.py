@@ -66,7 +66,8 @@ def write_question_pages(out: Path, sheets: Sequence[Sheet]) -> Iterator[str]:
     yield f"{out / SHEETS} has {count} to print, and {out / KEY} has the answers. They change no grade."
     for one in sheets:
         if one.found.missing:
-            why = f" ({one.found.problem})" if one.found.problem else ""
+            problem = ": ".join(filter(None, [one.found.problem, one.found.error]))
+            why = f" ({problem})" if problem else ""
             missing = f"{one.found.missing} of the {COUNT} questions"
             yield f"{one.student}, {one.of.label}: kvlab took {missing} from the exam{why}."
 

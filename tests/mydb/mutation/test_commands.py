@@ -3,6 +3,7 @@
 import re
 from html import unescape
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from click.testing import CliRunner
@@ -14,7 +15,9 @@ from kvlab.course.mydb.mutation.question import FileQuestions, Wanted
 from kvlab.course.mydb.mutation.search import questions_about
 from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.mydb.task import task
+from kvlab.course.runner.child_process import GraderOutput
 from kvlab.course.runner.question_process import search_in_a_process
+from kvlab.course.verdict import Ending
 from kvlab.grade import question_sheets
 from kvlab.lab.game.screen import GameScreen
 from tests.helpers.fake_grading import grade, said
@@ -51,6 +54,7 @@ def test_command_asks_three_tells_each_run_and_leaves_the_file_alone(mine, asked
     done = kvlab("predict", "mydb-1", "--mine", input="9\n" + "\n".join(numbers(asked.questions)))
     assert done.exit_code == 0
     assert "type the number of a choice, 1 to 3" in said(done)
+    assert asked.setting in said(done)
     assert said(done).count("The run: Ann writes") == 3
     assert f"Suppose it were: {asked.questions[2].mutant.new}" in said(done)
     assert said(done).endswith("3 of 3 right. For other questions, add `--seed 2`.")
@@ -93,6 +97,22 @@ def test_search_that_hangs_ends_with_its_limit_and_keeps_the_first_question(aske
     assert kept.shortage.startswith(
         "kvlab has found only 1 good question about your file, because the changed"
     )
+
+
+@pytest.mark.parametrize(
+    ("code", "traceback", "problem"),
+    [
+        (Ending.WAITED, "line 3", "the changed files needed more than 9 s"),
+        (Ending.MEMORY, "", "a changed file used up all its memory"),
+        (Ending.BUG, "", "kvlab has a bug"),
+        (-9, "", "the process of the search ended too early"),
+    ],
+)
+def test_process_without_a_result_says_why(code, traceback, problem):
+    process = SimpleNamespace(run=lambda *_: GraderOutput((), "Traceback\nKeyError: 7", traceback, code))
+    found = search_in_a_process(mydb(1), OURS, Wanted(seed="1"), limit_s=9, process=process)
+    assert (found.problem, found.error) == (problem, "KeyError: 7" if code is Ending.BUG else "")
+    assert "KeyError" not in found.shortage
 
 
 @pytest.mark.processes
@@ -165,6 +185,8 @@ def test_class_gets_sheets_and_a_key_and_no_other_grade(tmp_path, monkeypatch):
         assert sheet.count("Why?") == len(re.findall(r"<b>[A-D]: ", key[name])) == 3
         assert re.search("sheet [0-9A-F]{4}", sheet)[0] in key[name]
         assert not re.search("<script|\x1b|Ann <b>|hears ok|Without the change, it", sheet)
+    assert "has no carts at first" in unescape(sheets["Ben"])
+    assert "has no carts at first" not in sheets["Cy"]
     assert "&lt;/div&gt;&lt;script&gt;" in sheets["Ben"]
     assert "Ben reads" not in sheets["Di"].replace("Ben reads the", "")  # it hasn't got that far
     assert key["Ben"].count("Ann writes") >= 3
@@ -172,7 +194,9 @@ def test_class_gets_sheets_and_a_key_and_no_other_grade(tmp_path, monkeypatch):
 
     with monkeypatch.context() as patch:
         patch.setattr(question_sheets, "search_in_a_process", None)  # the results are saved
-        assert "was different" not in said(kvlab(*command, "--questions"))
+        again = kvlab(*command, "--questions")
+    assert again.exit_code == 0
+    assert "was different" not in said(again)
     kvlab(*command)
     assert sections("questions-key.html") == key
     assert "it's still there, as" in said(kvlab(*command, "--questions", "--seed", "2"))

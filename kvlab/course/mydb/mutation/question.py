@@ -86,10 +86,12 @@ class FileQuestions(msgspec.Struct, frozen=True):
     """The numbers of the lines that you need for them."""
     problem: str = ""
     """Why there was no search, or why it didn't end."""
+    error: str = ""
+    """If that is a bug of ours: what to report. It doesn't belong on a sheet."""
 
     def followed_by(self, later: FileQuestions) -> FileQuestions:
         """Return the result of a longer search. If that one hasn't ended, keep what this one has found."""
-        return replace(self, problem=later.problem) if later.problem else later
+        return replace(self, problem=later.problem, error=later.error) if later.problem else later
 
     @property
     def missing(self) -> int:
