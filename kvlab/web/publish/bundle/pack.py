@@ -78,6 +78,7 @@ ONLY_TO_WORK = (
     ),
     *("course/finale/", "web/finale.py", "web/cluster/fuzz_playback.py", "web/cluster/fuzz_sentences.py"),
     *("web/design_checks.py", "web/interruption.py", "web/verdict_view.py"),
+    *("course/mydb/mutation/", "web/question_view.py"),
     *("web/debugger/", "game/own_code/check_playback.py"),
     *("course/mydb/checks/", "course/mydb/harness.py", "course/projects/run_checks.py"),
     *("course/mydb/checkpoints.py", "course/mydb/contract.py", "course/mydb/milestones.py"),
