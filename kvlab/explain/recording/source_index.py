@@ -83,7 +83,7 @@ class SourceStatement:
 class SourceIndex:
     def __init__(self, text: str) -> None:
         tree = ast.parse(text)  # first, because the tokenizer has errors of its own
-        self.lines = _without_comments(text)
+        self.lines = without_comments(text)
         self.at: dict[int, SourceStatement] = {}
         """The statement of each line."""
         self.statements: list[SourceStatement] = []
@@ -236,7 +236,8 @@ def _has_a_statement(block: Sequence[ast.stmt]) -> bool:
     return any(not isinstance(one, ast.AnnAssign) or one.value for one in others)
 
 
-def _without_comments(text: str) -> list[str]:
+def without_comments(text: str) -> list[str]:
+    """Return the lines of a file, each without its comment."""
     lines = text.split("\n")
     for token in tokenize.generate_tokens(io.StringIO(text).readline):
         if token.type == tokenize.COMMENT:

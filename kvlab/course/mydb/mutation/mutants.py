@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import ast
 import builtins
-import io
 import tokenize
 from collections import Counter
 from collections.abc import Collection, Iterator
 
 import msgspec
+
+from kvlab.explain.recording.source_index import without_comments
 
 OTHER_COMPARISONS = {
     "<": (">", "<="),
@@ -44,7 +45,7 @@ class Mutant(msgspec.Struct, frozen=True):
 
 def mutants_by_line(text: str, wanted: Collection[int]) -> dict[int, list[Mutant]]:
     """Return the mutants of these lines. Raises SyntaxError."""
-    tree, code = ast.parse(text), _without_comments(text)
+    tree, code = ast.parse(text), without_comments(text)
     constants = _constants(tree)
     found: dict[int, list[Mutant]] = {}
     for part, line in _parts_on_one_line(tree):
@@ -62,21 +63,12 @@ def mutants_by_line(text: str, wanted: Collection[int]) -> dict[int, list[Mutant
 def new_lines(text: str, earlier: str) -> set[int]:
     """Return the numbers of the lines whose code the earlier file has less often, or not at all."""
     try:
-        before = Counter(line.strip() for line in _without_comments(earlier))
+        before = Counter(line.strip() for line in without_comments(earlier))
     except (tokenize.TokenError, SyntaxError):  # the earlier file needn't have worked
         before = Counter(line.strip() for line in earlier.split("\n"))
-    lines = [line.strip() for line in _without_comments(text)]
+    lines = [line.strip() for line in without_comments(text)]
     added = Counter(lines) - before
     return {number for number, line in enumerate(lines, 1) if line and line in added}
-
-
-def _without_comments(text: str) -> list[str]:
-    lines = text.split("\n")
-    for token in tokenize.generate_tokens(io.StringIO(text).readline):
-        if token.type == tokenize.COMMENT:
-            row, column = token.start
-            lines[row - 1] = lines[row - 1][:column]
-    return lines
 
 
 def _parts_on_one_line(node: ast.AST) -> Iterator[tuple[ast.AST, int]]:
