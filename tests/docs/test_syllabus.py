@@ -50,7 +50,7 @@ def times(chapter: Chapter) -> tuple[float, float, float]:
     """Return the hours to read, to build, and for the other exercises."""
     lesson = chapter.file("lesson.md").read_text(encoding="utf-8")
     words = len(re.sub(r"^( *)```.*?^\1```$", "", lesson, flags=re.MULTILINE | re.DOTALL).split())
-    return round(words / WORDS_A_MINUTE / 30) / 2, build_hours(chapter), OTHERS_H
+    return max(0.5, round(words / WORDS_A_MINUTE / 30) / 2), build_hours(chapter), OTHERS_H
 
 
 def build_hours(chapter: Chapter) -> float:
@@ -73,11 +73,21 @@ def test_each_chapter_has_its_hours_and_points() -> None:
         assert row[0] == f"[{chapter.number}. {chapter.title}](chapters/{chapter.folder.name}/lesson.md)"
         assert tuple(map(hours, row[1:4])) == times(chapter)
         assert int(row[4]) == build_points(chapter)
-        assert (hours(row[5]), int(row[6])) == (halves(chapter.lines / LINES_AN_HOUR), chapter.points)
-    whole = [sum(hours(row[column]) for row in table[:needed]) for column in range(1, 7)]
+    whole = [sum(hours(row[column]) for row in table[:needed]) for column in range(1, 5)]
     assert list(map(hours, total[1:])) == whole
     assert f"{WORDS_A_MINUTE} words a minute" in PAGE
     assert f"{LINES_AN_HOUR} lines an hour" in PAGE
+
+
+def test_each_piece_has_its_hours_and_points() -> None:
+    page = (ROOT / "docs" / "pieces.md").read_text(encoding="utf-8")
+    table = re.findall(r"\| (\d+) \| (\S+) \| (\d+) \|", page)
+    assert [(int(number), hours(to_build), int(points)) for number, to_build, points in table] == [
+        (of.number, halves(of.lines / LINES_AN_HOUR), of.points)
+        for of in chapters().values()
+        if not of.optional
+    ]
+    assert f"{LINES_AN_HOUR} lines an hour" in page
 
 
 @pytest.mark.parametrize("plan", ["Five weeks", "Fourteen weeks"])

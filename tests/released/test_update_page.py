@@ -1,4 +1,4 @@
-"""docs/after-an-update.md says what is different for the wins of 05cd8c52."""
+"""The manual says what is different for the wins of 05cd8c52."""
 
 import shutil
 import tarfile
@@ -36,8 +36,9 @@ def test_page_lists_each_level_that_has_become_a_second_one():
     assert f"in chapters {', '.join(moved[:-1])} and {moved[-1]} are the second levels" in PAGE
 
 
-def test_page_has_the_exit_codes_of_a_saved_win():
+def test_game_page_has_the_exit_codes_of_a_saved_win():
     shutil.copy(our_cases()["two-disks"].project.starter_file, ".")
     of_a_case, of_a_chapter = (kvlab(f"run {key}.scenario --world sim").exit_code for key in ("two-disks", 5))
-    assert f"It exits with {of_a_case} while that attack still breaks" in PAGE
-    assert f"A chapter's win still gives {of_a_chapter}." in PAGE
+    page = (HERE.parents[1] / "docs/game.md").read_text(encoding="utf-8")
+    assert f"The second command exits with {of_a_case} if it does" in page
+    assert f"A chapter's win gives {of_a_chapter}." in page

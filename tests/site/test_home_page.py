@@ -56,7 +56,7 @@ def test_a_link_of_the_header_is_the_name_of_its_page(quiet_page: Page) -> None:
 
 def test_side_bar_fits_a_laptop_whichever_section_is_open(quiet_page: Page) -> None:
     quiet_page.set_viewport_size(SCREENS["laptop"])
-    quiet_page.goto("start/")
+    quiet_page.goto("manual/")
     quiet_page.add_style_tag(content="* { transition: none !important }")
     rows = quiet_page.locator(".md-nav--primary > ul > li")
     sections = rows.locator("> label[for^=__nav]").all()

@@ -424,7 +424,7 @@ def debugger_limits() -> Iterator[str]:
     effort = recorded_run.FOR_THE_DEBUGGER
     left_out = "the list of methods says that calls are missing"
     yield "## The debugger"
-    yield "[The debugger](game.md#watch-a-failed-check) shows a record of a run, with these limits."
+    yield "[The debugger](debugger.md) shows a record of a run, with these limits."
     yield limits_table(
         (
             "parts of one value, such as the entries of a list",
@@ -514,7 +514,7 @@ def letter(name: str) -> Iterator[str]:
     yield our_projects()[name].letter.strip()
     yield (
         f"**[Write it in your browser](../exercises.md?chapter={name})**, or type `kvlab watch {name}` in "
-        "[your workspace](../start.md#your-workspace). [All projects](../projects.md)."
+        "[your workspace](../workspace.md#your-workspace). [All projects](../projects.md)."
     )
 
 
