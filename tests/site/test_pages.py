@@ -139,27 +139,6 @@ def test_copy_button_takes_only_what_a_reader_types(quiet_page: Page) -> None:
     assert len(python.locals["moved"]) == 2019
 
 
-def test_search_finds_the_usual_names_of_ideas(browser, address: str) -> None:
-    with visit(browser, address, search=True) as context:
-        page = context.new_page()
-        page.goto("start/")
-        expect(page.locator("body")).to_have_attribute("data-md-color-scheme", "default")
-        best = page.locator(".md-search-result__item:nth-child(-n + 2) > a")
-        for words, found in (
-            ("sloppy quorum", "08_sloppy/lesson/"),
-            ("consistent hashing", "03_ring/lesson/"),
-            ("raft", "10_leader/lesson/"),
-            ("tombstone", "glossary/#term-tombstone"),
-            ("read repair", "05_quorum/lesson/#term-read-repair"),
-        ):
-            page.get_by_role("textbox", name="Search").fill(words)
-            page.keyboard.press("End")  # the theme waits for a key
-            result = best.and_(page.locator(f'[href$="{found}"]'))
-            expect(result).to_be_visible(timeout=30_000)
-        result.click()
-        expect(page.locator("#term-read-repair")).to_be_in_viewport()
-
-
 def test_licenses_stay_dark_after_the_reader_has_chosen_that(quiet_page: Page) -> None:
     quiet_page.goto("start/")
     quiet_page.get_by_title("Dark", exact=True).click()

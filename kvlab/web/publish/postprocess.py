@@ -13,7 +13,7 @@ from kvlab.web.publish.licenses import write_page
 from kvlab.web.publish.offline import list_files, size_of_copy
 from kvlab.web.publish.preload import preload
 from kvlab.web.publish.redirects import keep_pages, keep_pictures, keep_wheels
-from kvlab.web.publish.search_index import index_terms
+from kvlab.web.publish.search_index import improve_search
 
 
 @click.command()
@@ -22,7 +22,7 @@ def main(site: Path) -> None:
     """Finish the built SITE: its old addresses, figures and licenses, and its copy for offline readers."""
     click.echo("Packing kvlab and its libraries for the browser: up to two minutes the first time.")
     preload(site)
-    index_terms(site)
+    improve_search(site)
     if not defer_search(site):
         click.echo("This theme's search is left as it is, so each page may download its index.")
     keep_pages(site)
