@@ -36,6 +36,12 @@ def test_a_picture_is_still_at_its_old_address(site, name):
     assert (site / name).read_bytes() == (ROOT / "docs/assets/images" / name).read_bytes()
 
 
+@pytest.mark.parametrize("name", ["lab-gossip.svg", "lab-ring.svg", "lab-trees.svg"])
+def test_a_merged_picture_is_at_both_of_its_old_addresses(site, name):
+    today = (ROOT / "docs/assets/images/lab-mydb.svg").read_bytes()
+    assert (site / name).read_bytes() == (site / "assets/images" / name).read_bytes() == today
+
+
 def test_the_built_site_has_all_old_addresses(site):
     assert sorted(set(promised("addresses")) - set(addresses(site))) == []
 
@@ -44,6 +50,7 @@ def test_the_built_site_has_all_old_addresses(site):
     ("old", "heading"),
     [
         ("chapters/05_quorum/lesson/#your-task", "#build-it"),
+        ("chapters/05_quorum/lesson/#questions", "h2#look-closer"),
         ("architecture/#how-fast-it-is", "h1#how-fast-it-is"),
         ("students/#when-something-is-red", "h2#when-something-is-red"),
         ("students/", "#how-to-start"),

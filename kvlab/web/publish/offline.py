@@ -9,9 +9,13 @@ from pathlib import Path
 
 import click
 
-from kvlab.web.publish.redirects import OLD_PICTURES
+from kvlab.web.publish.redirects import IMAGES, MERGED_PICTURES, OLD_PICTURES
 
-NOT_LISTED = ("404.html", "assets/javascripts/lunr/", "service-worker.js", "sitemap", *OLD_PICTURES)
+NOT_LISTED = (
+    *("404.html", "assets/javascripts/lunr/", "service-worker.js", "sitemap"),
+    *OLD_PICTURES,
+    *(f"{IMAGES}/{name}" for name in MERGED_PICTURES),
+)
 """Files that an offline reader doesn't need."""
 
 PACKED = ".bin"

@@ -29,7 +29,8 @@ OLD_PICTURES = (
 )  # fmt: skip
 """The pictures that releases had at the site's root."""
 MERGED_PICTURES = dict.fromkeys(("lab-gossip.svg", "lab-ring.svg", "lab-trees.svg"), "lab-mydb.svg")
-"""Those of them that are a part of another picture today."""
+"""Those of them that are a part of another picture today. Releases also had them in IMAGES."""
+IMAGES = "assets/images"
 
 SIGNPOST = """<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><title>This page has moved</title>
@@ -85,8 +86,10 @@ def _with_anchor(text: str, old: str, link: str) -> str:
 
 def keep_pictures(site: Path) -> None:
     """Copy each picture to its old address. A static host can't redirect an image."""
+    for old, new in MERGED_PICTURES.items():
+        shutil.copyfile(site / IMAGES / new, site / IMAGES / old)
     for name in OLD_PICTURES:
-        shutil.copyfile(site / "assets" / "images" / MERGED_PICTURES.get(name, name), site / name)
+        shutil.copyfile(site / IMAGES / name, site / name)
 
 
 def keep_wheels(site: Path) -> None:
