@@ -7,7 +7,7 @@ from playwright.sync_api import Locator, Page, expect
 
 from kvlab.course.exercise_interface import mydb
 from tests.projects.alone import ALONE
-from tests.site.exercise_page import PATIENCE_MS, button, traced, write, written
+from tests.site.exercise_page import PATIENCE_MS, button, open_page, traced, write, written
 from tests.site.pages import CHECK
 from tests.site.text_size import too_small
 
@@ -120,3 +120,15 @@ def test_code_with_long_lines_is_14px_high_on_the_smallest_desktop(page: Page) -
     expect(line).to_have_css("font-size", "12px")
     page.set_viewport_size({"width": 1000, "height": 768})
     expect(line).to_have_css("font-size", "14px")
+
+
+@pytest.mark.usefixtures("without_python")
+def test_printed_build_has_each_line_of_a_long_file_and_no_help(page):
+    lines = [f"line_{number} = '<b>'" for number in range(300)]
+    open_page(page, "exercises/?chapter=mydb-3")
+    write(page, "\n".join(lines))
+    page.emulate_media(media="print")
+    page.evaluate("dispatchEvent(new Event('beforeprint'))")
+    assert page.locator(".kv-printed-code").inner_text().splitlines() == lines
+    expect(page.locator(".kv-printed-code")).to_be_visible()
+    expect(page.locator(":is(.kv-editor, .kv-exercise ~ details):visible")).to_have_count(0)

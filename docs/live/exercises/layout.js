@@ -19,6 +19,7 @@ const MARKUP = `<div class="kv-split">
       <button type="button" class="kv-quiet kv-over" disabled>Reset my code</button>
     </div>
     <div class="kv-editor"></div>
+    <ol class="kv-printed-code"></ol>
     <div class="kv-toolbar">
       <span class="kv-editor-keys"><kbd>Enter</kbd> starts typing, <kbd>Esc</kbd> leaves</span>
     </div>
@@ -94,6 +95,14 @@ export class Layout extends HTMLElement {
   openEditor() {
     this.editor = editorIn(this.$(".kv-editor"), () => this.run());
     this.editor.on("change", () => this.isWriting || this.edited());
+    addEventListener("beforeprint", () => this.listCodeForPrint());
+  }
+
+  /** The editor only draws the lines in view, so paper gets a copy of the whole file. */
+  listCodeForPrint() {
+    const lines = this.editor.getValue().trimEnd().split("\n");
+    const items = lines.map((textContent) => Object.assign(document.createElement("li"), { textContent }));
+    this.$(".kv-printed-code").replaceChildren(...items);
   }
 
   /** Put a text into the editor. Ctrl-Z undoes it. */
