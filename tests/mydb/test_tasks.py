@@ -1,13 +1,15 @@
 """The tasks are short, and their tips end in all the lines that our step needs."""
 
-import ast
 import re
 
 import pytest
 
+from kvlab import stages
 from kvlab.course.mydb import check_thresholds
+from kvlab.course.mydb.declared_promises import lines_to_declare
 from kvlab.course.mydb.excerpts import changes, definitions
 from kvlab.course.mydb.task import EARLIER, task
+from kvlab.design.loader import declared
 
 TASKS = [task(chapter) for chapter in range(1, 11)]
 each_task = pytest.mark.parametrize("of", TASKS, ids=lambda of: of.name)
@@ -42,21 +44,20 @@ def test_last_tip_says_where_its_other_functions_come_from():
     )
 
 
-def fuzzer_lines(text):
-    found = re.findall(r"(promises|survives) = (\[.*?\])", text, re.DOTALL)
-    return {name: ast.literal_eval(words) for name, words in found}
-
-
 @each_task
-def test_task_says_how_the_lines_for_the_fuzzer_change(of):
-    before, ours = fuzzer_lines(of.starter_text), fuzzer_lines(of.solution_file.read_text(encoding="utf-8"))
-    if of.step == 2:
-        assert '`promises = ["convergence"]`' in of.letter
-    elif before == ours:
-        assert "kvlab fuzz" not in of.letter
-    else:
-        assert fuzzer_lines(of.letter) == fuzzer_lines(of.after) == ours
-        assert ("no `survives` line" in of.letter) == ("survives" not in ours)
+def test_only_chapter_2_asks_for_a_line_that_declares_promises(of):
+    tips = [tip.text for milestone in of.milestones for tip in of.tips(milestone.name)]
+    asked = re.findall(r"(?:promises|survives) = ", " ".join([of.letter, of.after, *tips]))
+    assert bool(asked) == (of.step == 2)
+
+
+def test_fuzzer_names_the_lines_that_a_chapters_file_lacks(tmp_path):
+    ours, file = task(5).solution_file.read_text(encoding="utf-8"), tmp_path / "mydb_5.py"
+    file.write_text(re.sub(r"(promises|survives) = \[[^]]*\]", "pass", ours))
+    lines = lines_to_declare(stages.find(declared(file)))
+    assert lines[0] == 'promises = ["no-lost-writes", "read-your-writes"]'
+    file.write_text(file.read_text().replace("pass", "; ".join(lines), 1))
+    assert lines_to_declare(stages.find(declared(file))) == []
 
 
 def test_chapter_8_has_one_line_for_each_check():

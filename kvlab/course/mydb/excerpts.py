@@ -94,12 +94,6 @@ def _marked(old: list[str], new: list[str]) -> list[str]:
     return rows
 
 
-def class_list(code: str, name: str) -> list[str] | None:
-    """Return a list of the class, such as `promises`, or None if the file has no such line."""
-    part = _parts(code).get(name)
-    return list(ast.literal_eval(part.value)) if isinstance(part, ast.Assign) else None
-
-
 @cache
 def _parts(code: str) -> dict[str, ast.stmt]:
     return {_name_of(part): part for top in ast.parse(code).body for part in _members(top)}

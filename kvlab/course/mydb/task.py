@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import tomllib
 from functools import cache
 from pathlib import Path
@@ -12,7 +11,7 @@ import msgspec
 
 from kvlab.course.chapters import ExerciseHint
 from kvlab.course.mydb import check_thresholds
-from kvlab.course.mydb.excerpts import about_other_names, changes, class_list, definitions
+from kvlab.course.mydb.excerpts import about_other_names, changes, definitions
 from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.projects.project import MYDB, MYDB_STEPS, CheckKind, CheckSpec, Project, Promise
 from kvlab.design.examples import AFTER_CHAPTER, example
@@ -20,9 +19,6 @@ from kvlab.script.find_demos import chapters_folder
 
 EARLIER = "keeps_earlier_promises"
 """The name of the check that runs those of the chapters before."""
-
-FUZZER_LINES = ("promises", "survives")
-"""The lines of a class that tell `kvlab fuzz` what to test. The checks take both from the task."""
 
 STEPS = 100_000_000
 """The most steps of the reader's code in a part of a run. Only its error names the number."""
@@ -143,12 +139,7 @@ def task(step: int) -> Task:
     starter = example(AFTER_CHAPTER[step - 1])
     starter_text = starter.read_text(encoding="utf-8")
     fields = msgspec.structs.asdict(written)
-    note = ""
-    if written.promises:  # in chapter 2, the reader chooses them
-        ours = example(AFTER_CHAPTER[step]).read_text(encoding="utf-8")
-        note = _about_fuzzer_lines(starter_text, ours)
-    for part in ("letter", "after"):  # a reader who follows the milestones may never open the letter
-        fields[part] = f"{fields[part].strip()}\n\n{note}".strip()
+    fields |= {"letter": written.letter.strip(), "after": written.after.strip()}
     fine_print = ["**The fine print.**", _TIMES if written.nodes > 1 else "", fields.pop("limits")]
     return Task(
         **fields,
@@ -174,13 +165,3 @@ def task(step: int) -> Task:
 
 def task_named(name: str) -> Task:
     return task(MYDB_STEPS.index(name) + 1)
-
-
-def _about_fuzzer_lines(starter: str, ours: str) -> str:
-    """Say how `promises` and `survives` change in a step. "" if they don't."""
-    before, after = ({name: class_list(code, name) for name in FUZZER_LINES} for code in (starter, ours))
-    if before == after:
-        return ""
-    lines = " and ".join(f"`{name} = {json.dumps(words)}`" for name, words in after.items() if words)
-    gone = "".join(f", with no `{name}` line" for name, words in after.items() if not words)
-    return f"If you want to use `kvlab fuzz`, give your class {lines}{gone}. The checks ignore these lines."

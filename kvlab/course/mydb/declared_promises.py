@@ -1,0 +1,28 @@
+"""Compare what a chapter's file declares with our solution. Only `kvlab fuzz` reads those lines."""
+
+from __future__ import annotations
+
+import json
+
+from kvlab import stages
+from kvlab.course.mydb.step_files import mydb_file
+from kvlab.course.mydb.task import task_named
+from kvlab.design.loader import declared
+from kvlab.promises import DENIED
+from kvlab.stage import Stage
+
+
+def lines_to_declare(stage: Stage) -> list[str]:
+    """Return our `promises` and `survives` lines where a file such as mydb_5.py has others."""
+    file = mydb_file(stage.file)
+    if file is None or not (task := task_named(file.step)).promises:  # in chapter 2, the reader chooses them
+        return []
+    yours, ours = _lists(stage), _lists(stages.find(declared(task.solution_file)))
+    return [f"{name} = {json.dumps(words)}" for name, words in ours.items() if words != yours[name]]
+
+
+def _lists(stage: Stage) -> dict[str, list[str]]:
+    return {
+        "promises": sorted(one.guarantee for one in stage.promises if one.guarantee != DENIED),
+        "survives": list(stage.promises[0].under or ()),
+    }
