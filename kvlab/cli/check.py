@@ -13,7 +13,7 @@ import click
 
 from kvlab.cli.options import FILE
 from kvlab.cli.progress.find_workspace import your_workspace
-from kvlab.cli.progress.next_step import way_after
+from kvlab.cli.progress.next_step import after_pass
 from kvlab.cli.progress.start_mydb import opened
 from kvlab.cli.terminal.check_status import showing_progress
 from kvlab.cli.terminal.output import no_piece, not_written, say, show_lines
@@ -28,7 +28,7 @@ from kvlab.course.released_files import checks_named
 from kvlab.course.runner.child_process import check_piece, usable_cores
 from kvlab.course.runner.result_cache import Caching
 from kvlab.course.verdict import PieceVerdict
-from kvlab.course.verdict_text import ROWS, Line, about_cap, next_steps, rows_of_prints, verdict_lines
+from kvlab.course.verdict_text import ROWS, Line, about_cap, rows_of_prints, verdict_lines
 from kvlab.errors import KvlabError, UserError
 from kvlab.explain.text.report import TO_PLAY, report_size
 from kvlab.script.debugger import KEYS, Quit
@@ -183,7 +183,7 @@ def check_command(
     elif shows_task(verdict) and verdict.first and verdict.first.has_a_run and not (as_json or whole):
         chosen = _options([verdict.first.name], seed)
         click.echo(with_command("To see why:", " ".join([again, *chosen])))
-    elif not as_json and (way := way_to_the_board(of, verdict)):
+    elif not (as_json or (verdict.passed and progress)) and (way := way_to_the_board(of, verdict)):
         chosen = _options(only, seed)
         click.secho(with_command(way, " ".join([again, *chosen, "--play"])), bold=not verdict.passed)
     if unsaved:
@@ -201,7 +201,7 @@ def _with_the_way_on(
 ) -> list[Line]:
     if progress is None or not verdict.passed:
         return lines
-    return [*lines, ("", ""), *next_steps(of), *way_after(progress, of.key, "build")]
+    return [*lines, ("", ""), *after_pass(progress, of, width())]
 
 
 def has_a_board(of: Exercise) -> bool:

@@ -16,12 +16,12 @@ from msgspec.structs import replace
 from kvlab.cli.check import saved_failure, way_to_the_board
 from kvlab.cli.progress.choose_track import ask_once
 from kvlab.cli.progress.find_workspace import offer_a_workspace, reader_in, your_workspace
-from kvlab.cli.progress.next_step import way_lines
+from kvlab.cli.progress.next_step import after_pass, way_lines
 from kvlab.cli.progress.start_mydb import origin_and_choice
 from kvlab.cli.terminal import check_status, keyboard
 from kvlab.cli.terminal.output import no_piece, say, show_lines
 from kvlab.cli.workspace_commands import show_fitting_hint, show_hint, solution_command
-from kvlab.course.curriculum import TRACK, Step, Stop, Way, stop_of, stop_of_code
+from kvlab.course.curriculum import PIECE_SECTION, TRACK, Step, Stop, Way, stop_of, stop_of_code
 from kvlab.course.exercise_interface import LETTER, Exercise, ProjectExercise, exercise
 from kvlab.course.milestone_text import current_milestone, shows_task, task_lines
 from kvlab.course.mydb import starting_file
@@ -31,7 +31,7 @@ from kvlab.course.projects.project import MYDB_STEPS
 from kvlab.course.runner.result_cache import Caching
 from kvlab.course.runner.watcher import LOOK_S, PieceWatcher
 from kvlab.course.verdict import CheckOutcome, CheckStatus, PieceVerdict
-from kvlab.course.verdict_text import ROWS, Line, colored, next_steps, rows_of_prints, verdict_lines
+from kvlab.course.verdict_text import ROWS, Line, colored, rows_of_prints, verdict_lines
 from kvlab.course.workspace import Workspace
 from kvlab.errors import listed
 from kvlab.explain.text.report import report_size
@@ -60,6 +60,8 @@ class Progress(msgspec.Struct, frozen=True):
     is_tracing: bool = False
     """The failure has no trace yet."""
     report_columns: int = 0
+    ending: Sequence[Line] = ()
+    """What follows a pass."""
 
     @property
     def is_mydb(self) -> bool:
@@ -143,10 +145,9 @@ class Progress(msgspec.Struct, frozen=True):
                 chapters = f"chapter{'s' * (len(self.done) > 1)} {listed(map(str, self.done))}"
                 begins = f"Your code for {chapters} passes. For this one, you haven't written anything yet."
             yield from colored(wrapped(begins, columns=columns))
-            lesson = short_path(file.with_name(LETTER if self.is_project else "lesson.md"))
-            piece = short_path(file)
+            task, piece = self._task_next_to(file), short_path(file)
             edit = (
-                f"Read {lesson}. Then open {piece} in your editor. Each time you save it, it's checked again."
+                f"Read {task}. Then open {piece} in your editor. Each time you save it, it's checked again."
             )
             yield from colored(wrapped(edit, columns=columns), "bold")
             yield "", ""
@@ -168,6 +169,16 @@ class Progress(msgspec.Struct, frozen=True):
         )
         yield from self._end(columns)
 
+    def _task_next_to(self, file: Path) -> str:
+        """Say where the task of a piece or a project is."""
+        if isinstance(self.chapter, ProjectExercise):
+            return str(short_path(file.with_name(LETTER)))
+        lesson, further = file.with_name("lesson.md"), file.with_name("further.md")
+        if not Stop(self.chapter.number, Step.BUILD).has_tracks:
+            return str(short_path(lesson))
+        # Up to 0.10.0, a workspace had only the lesson, and that had the section.
+        return f'"{PIECE_SECTION}" in {short_path(further if further.is_file() else lesson)}'
+
     def _end(self, columns: int) -> Iterator[Line]:
         yield "", ""
         if self.is_tracing:
@@ -177,16 +188,13 @@ class Progress(msgspec.Struct, frozen=True):
         if shows_task(self.verdict):
             yield self.keys_line
             return
-        if way := way_to_the_board(self.chapter, self.verdict):
+        if self.verdict.passed:
+            yield from (*self.ending, ("", ""))
+        elif way := way_to_the_board(self.chapter, self.verdict):
             play = f"kvlab check {shlex.quote(str(self.chapter.found_by))} --play"
             yield from (*colored(with_command(way, play, columns), "bold"), ("", ""))
         elif self.replay:
             yield from (*colored(with_command("To watch it:", self.replay, columns), "bold"), ("", ""))
-        if self.verdict.passed:
-            yield from next_steps(self.chapter)
-            yield "", ""
-            if self.way is not None:
-                yield from (*way_lines(self.way, columns), ("", ""))
         yield self.keys_line
 
     @property
@@ -390,6 +398,8 @@ def _checked(
     if verdict is None:
         return None
     now = _progress(watcher, verdict)
+    if verdict.passed:
+        now = replace(now, ending=after_pass(watcher.workspace, of, width()))
     if now.is_project:
         now = replace(now, replay=saved_failure(of, verdict, watcher.workspace.folder))
     if meanwhile.shows_a_tip:

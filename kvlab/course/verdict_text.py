@@ -16,7 +16,6 @@ from kvlab.course import milestone_text
 from kvlab.course.chapters import Part, chapter
 from kvlab.course.counterexample_text import counterexample_lines, in_color, lines_before_the_trace
 from kvlab.course.exercise_interface import UNLESS_TURNED_OFF, Exercise, ProjectExercise, at_most, label
-from kvlab.course.mydb.task import Task
 from kvlab.course.projects.measurement_text import in_words, measurement_lines
 from kvlab.course.projects.status_text import about_hotspot
 from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, Failure, Key, PieceVerdict
@@ -333,16 +332,10 @@ def summary(verdict: PieceVerdict) -> str:
     return f"{score} {len(verdict.checks)} checks pass ({verdict.seconds:.1f} s)"
 
 
-def next_steps(of: Exercise) -> Iterator[Line]:
-    """Say what you can do with a piece that passes."""
-    if isinstance(of, ProjectExercise):
-        if of.project.after:
-            yield from (*colored(rewrapped(of.project.after)), ("", ""))
-        knows_its_nodes = isinstance(of.project, Task) or not of.project.starter
-        nodes = "" if knows_its_nodes else f" --nodes {of.project.nodes}"
-        yield f"See it run: kvlab lab {of.place}/{of.piece}{nodes}", "bold"
-    else:
-        yield f"See it run: kvlab lab {of.key} --mine", "bold"
+def afterword(of: Exercise) -> Iterator[Line]:
+    """Yield the closing text of an exercise that passes, and which file is the homework."""
+    if isinstance(of, ProjectExercise) and of.project.after:
+        yield from (*colored(rewrapped(of.project.after)), ("", ""))
     yield f"Is it homework? Then hand in {of.place}/{of.piece}", ""
 
 

@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import subprocess
 import sys
 import zipfile
@@ -205,7 +206,7 @@ def test_commands_lead_from_the_empty_class_to_a_pass(mine):
     assert mine.noted()["mydb-1", "hint"] == f"{first.name}=1 {fourth.name}=2"
     write(mine, mydb(1), OURS)
     said = kvlab("check")
-    assert all(words in said for words in ("Build is done", "kvlab check mydb-1 --play"))
+    assert re.findall(r"kvlab \w+ \S+", said.partition("Is it homework?")[2]) == ["kvlab watch stale-cache"]
     assert kvlab("solution mydb-1") == " ".join(OURS.split())
 
 

@@ -10,10 +10,11 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli import main
+from kvlab.cli.progress.next_step import after_pass
 from kvlab.course import workspace
 from kvlab.course.chapters import chapter, chapters
 from kvlab.course.curriculum import FINALE, Step, Stop, path, way
-from kvlab.course.exercise_interface import case_of
+from kvlab.course.exercise_interface import case_of, exercise
 from kvlab.course.progress import user_state
 from kvlab.course.progress.file import done_in
 from kvlab.course.workspace_zip import unpack
@@ -231,6 +232,25 @@ def test_skip_after_a_win_leaves_out_the_cure_or_else_the_next_step(mine, cure, 
     said = kvlab("break 1 --play", "\n".join([*digits(1), *cure, "s", ""]))
     assert f"s: Skip to {step}" in said
     assert Reader(mine).way().on == Stop(1, step)
+
+
+@pytest.mark.parametrize(
+    ("key", "place", "command"),
+    [
+        ("mydb-3", None, "kvlab watch moving-day"),
+        (3, None, "kvlab watch moving-day"),
+        ("moving-day", None, "kvlab predict 4"),
+        ("zombie", None, "kvlab fuzz mydb-9"),
+        ("too-big", None, "kvlab lab projects/too-big/too_big.py"),
+        ("mydb-1", Stop(5, Step.BREAK), "kvlab break 5"),
+    ],
+)
+def test_a_pass_ends_with_one_command(mine, key, place, command):
+    if place:
+        mine.note(key, "build")
+        mine.go_to(place)
+    said = " ".join(line for line, _ in after_pass(mine, exercise(key)))
+    assert re.findall(r"kvlab \w+ \S+", said.partition("Is it homework?")[2]) == [command]
 
 
 @pytest.mark.processes

@@ -6,10 +6,9 @@ import re
 
 import pytest
 
-from kvlab.course.exercise_interface import exercise, our_mydb
+from kvlab.course.exercise_interface import our_mydb
 from kvlab.course.mydb.step_files import FILES
 from kvlab.course.mydb.task import task_named
-from kvlab.course.verdict_text import next_steps
 from kvlab.design.examples import AFTER_CHAPTER, example
 from kvlab.design.loader import declared
 from kvlab.lab.defaults import default_config
@@ -156,7 +155,6 @@ def test_tour_waits_for_a_file_that_takes_all_for_dead_at_its_start(saved):
 def test_each_step_has_a_row_and_starts_as_many_nodes_as_its_task(saved):
     for step, of in enumerate(our_mydb().values(), start=1):
         assert (FILES[step - 1].step, default_config(saved(step)).nodes) == (of.key, of.project.nodes)
-    assert ("See it run: kvlab lab mydb/mydb-2/mydb_2.py", "bold") in next_steps(exercise("mydb-2"))
 
 
 def test_each_step_leaves_room_for_its_number_in_80_columns():

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from kvlab.cli.progress.next_step import way_after
+from kvlab.cli.progress.next_step import after_pass, way_lines
 from kvlab.course.counterexample_text import counterexample_lines
 from kvlab.course.curriculum import FINALE, Step, Stop, Track, way
 from kvlab.course.exercise_interface import exercise, mydb
@@ -55,14 +55,12 @@ def test_a_finished_reader_stays_finished_and_is_offered_a_new_card(mine):
     mine.note(*FINALE.marks[0])
     starting_file.begin(mine, GROWS)
     assert FINALE.is_done(mine.done())
-    assert "For a new card: kvlab fuzz mydb-grows" in "".join(
-        line for line, _ in way_after(mine, GROWS.key, "build")
-    )
+    assert "For a new card: kvlab fuzz mydb-grows" in "".join(line for line, _ in after_pass(mine, GROWS))
 
 
 def test_the_terminal_offers_it_before_the_fuzzer_until_it_has_passed(mine):
     def offered():
-        return any("kvlab watch mydb-grows" in line for line, _ in way_after(mine, "zombie", "build"))
+        return any("kvlab watch mydb-grows" in line for line, _ in way_lines(way(mine.progress(), FINALE)))
 
     assert offered()
     mine.note(GROWS.key, "build")
@@ -70,7 +68,7 @@ def test_the_terminal_offers_it_before_the_fuzzer_until_it_has_passed(mine):
 
 
 def test_a_pass_that_is_not_saved_yet_already_leads_to_the_attack_on_that_file(mine):
-    said = " ".join(line for line, _ in way_after(mine, GROWS.key, "build"))
+    said = " ".join(line for line, _ in after_pass(mine, GROWS))
     assert "kvlab fuzz mydb-grows" in said
     assert "kvlab watch mydb-grows" not in said
 

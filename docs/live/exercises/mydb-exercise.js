@@ -281,13 +281,13 @@ export class MydbExercise extends DesignExercise {
   }
 
   makeRoomForRun() {
-    Object.assign(this, { dayShown: null, hasRunMeanwhile: true });
+    this.dayShown = null;
     super.makeRoomForRun();
   }
 
   clearResults() {
     super.clearResults();
-    Object.assign(this, { dayShown: null, hasRunMeanwhile: false });
+    this.dayShown = null;
     this.changedLines.show([]);
     this.untilAsked?.abort();
     for (const part of [".kv-bad-day", ".kv-measured", ".kv-now-checking"]) this.$(part).replaceChildren();
@@ -354,7 +354,6 @@ export class MydbExercise extends DesignExercise {
 
   showVerdict(verdict, text) {
     this.showMeasurements();
-    const isFirstPass = verdict.passed && !isDone(this.chapter, "build");
     if (verdict.passed && !ownFile(this.number)) this.keepText(); // the copy has passed as it is
     if (verdict.milestone) this.followMilestone(verdict.milestone, text);
     if (verdict.milestone?.isNext) return this.showNext(verdict, text);
@@ -367,7 +366,6 @@ export class MydbExercise extends DesignExercise {
     if (this.number < MYDB_STEPS.length) this.$(".kv-after").append(this.questionsButton(text));
     if (!verdict.survived) return;
     this.$(".kv-room").prepend(this.dayButton("Watch it survive the bad day", text, verdict));
-    if (isFirstPass && !optional && !this.isOutdated && !this.hasRunMeanwhile) this.showDay(text, verdict);
   }
 
   /** The questions are about this text, which has passed. Each time, they are other ones. */

@@ -9,11 +9,12 @@ from pathlib import Path
 
 from kvlab.course.chapters import Chapter, chapter
 from kvlab.course.curriculum import FINALE_PAGE, OWN_DESIGN, Noted, Step, Stop, Track, Way, stop_of
+from kvlab.course.exercise_interface import Exercise, ProjectExercise
 from kvlab.course.finale import finale_command
 from kvlab.course.progress import user_state
 from kvlab.course.projects.project import GROWS
 from kvlab.course.verdict import Key
-from kvlab.course.verdict_text import Line
+from kvlab.course.verdict_text import Line, afterword, colored
 from kvlab.course.workspace import Workspace
 from kvlab.lab.progress.reader_progress import Reader
 from kvlab.text.wrapping import WIDTH_MAX, short_path, width, with_command, wrapped
@@ -57,27 +58,28 @@ def command_for(stop: Stop, track: Track, noted: Noted | None = None) -> str:
 
 def way_lines(found: Way, columns: int = WIDTH_MAX, noted: Noted | None = None) -> Iterator[Line]:
     """Yield where you are, the way on, and the way to skip. Each line comes with its color."""
-    texts = [(found.sentence, "")] if found.is_done else []
     if found.track is Track.UNDECIDED and found.on is not None and found.on.has_tracks:
-        texts.insert(0, (wrapped(HOW_TO_CHOOSE, columns=columns), ""))
-    if found.on is None:
-        texts.append((wrapped(THE_END, columns=columns), "bold"))
-    else:
-        command = command_for(found.on, found.track, noted)
-        texts.append((with_command(f"Next: {found.on.name}:", command, columns), "bold"))
-        if found.on.step is Step.FINALE:
-            texts.append(
-                (wrapped(f'"{FINALE_PAGE.title}" in `kvlab lab` leads you through it.', columns=columns), "")
-            )
-            if found.track is Track.MYDB and (GROWS, "build") not in (noted or _noted()):
-                texts.append((with_command(BEFORE_THE_FUZZER, f"kvlab watch {GROWS}", columns), ""))
-        if found.on.advice:
-            texts.append((wrapped(found.on.advice, columns=columns), ""))
+        yield from colored(wrapped(HOW_TO_CHOOSE, columns=columns))
+    if found.is_done:
+        yield found.sentence, ""
+    yield from _next_lines(found, columns, noted)
+    if found.on is not None and found.on.step is Step.FINALE:
+        yield from colored(
+            wrapped(f'"{FINALE_PAGE.title}" in `kvlab lab` leads you through it.', columns=columns)
+        )
+        if found.track is Track.MYDB and (GROWS, "build") not in (noted or _noted()):
+            yield from colored(with_command(BEFORE_THE_FUZZER, f"kvlab watch {GROWS}", columns))
     if found.skip is not None:
         command = command_for(found.skip, found.track, noted)
-        texts.append((with_command(f"Or skip to {found.skip.name}:", command, columns), ""))
-    for text, color in texts:
-        yield from ((line, color) for line in text.splitlines())
+        yield from colored(with_command(f"Or skip to {found.skip.name}:", command, columns))
+
+
+def _next_lines(found: Way, columns: int, noted: Noted | None) -> list[Line]:
+    if found.on is None:
+        return colored(wrapped(THE_END, columns=columns), "bold")
+    command = command_for(found.on, found.track, noted)
+    lines = colored(with_command(f"Next: {found.on.name}:", command, columns), "bold")
+    return lines + colored(wrapped(found.on.advice, columns=columns))
 
 
 def way_back(you: Reader, shown: Way) -> list[Line]:
@@ -91,14 +93,35 @@ def way_back(you: Reader, shown: Way) -> list[Line]:
 
 
 def way_after(mine: Workspace, key: Key, word: str) -> list[Line]:
-    """Return the way on after you have done this, with an empty line before it. A project has none."""
-    you = Reader(mine)
-    you.noted = {**you.noted, (key, word): ""}
+    """Return the way on after you have guessed or attacked, with an empty line before it."""
+    you = _reader_after(mine, key, word)
     if (here := stop_of(key, word, you.noted)) is None:
         return []
     found = you.way(here)
-    again = []
-    if key == GROWS and found.is_done:  # the finale was done with an earlier file
-        again = with_command("For a new card:", finale_command(Track.MYDB, you.noted)).splitlines()
-    way_on = way_lines(found, width(), you.noted)
-    return [("", ""), *((line, "bold") for line in again), *way_on, *way_back(you, found)]
+    return [("", ""), *way_lines(found, width(), you.noted), *way_back(you, found)]
+
+
+def after_pass(mine: Workspace, of: Exercise, columns: int = WIDTH_MAX) -> list[Line]:
+    """Return how a pass ends: with one next step. `kvlab progress` has the other ways on."""
+    you = _reader_after(mine, of.key, "build")
+    if (here := stop_of(of.key, "build", you.noted)) is None:
+        return [*afterword(of), *colored(with_command("See it run:", _lab_command(of), columns), "bold")]
+    found = you.way(here)
+    if of.key == GROWS and found.is_done:  # the finale was done with an earlier file
+        command = finale_command(Track.MYDB, you.noted)
+        step = colored(with_command("For a new card:", command, columns), "bold")
+    else:
+        step = way_back(you, found) or _next_lines(found, columns, you.noted)
+    return [*afterword(of), ("", ""), *colored(found.sentence if found.is_done else ""), *step]
+
+
+def _reader_after(mine: Workspace, key: Key, word: str) -> Reader:
+    """Return the reader with this line in their progress, which may not be saved yet."""
+    you = Reader(mine)
+    you.noted = {**you.noted, (key, word): ""}
+    return you
+
+
+def _lab_command(of: Exercise) -> str:
+    nodes = f" --nodes {of.project.nodes}" if isinstance(of, ProjectExercise) and of.project.starter else ""
+    return f"kvlab lab {of.place}/{of.piece}{nodes}"

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from kvlab.course.chapters import chapter
 from kvlab.course.curriculum import OWN_DESIGN, Step, Stop, Track, Way
-from kvlab.lab.book.blocks import Block, Button, Group, barred, said
-from kvlab.lab.book.links import BeginStep, GoOn, OpenLesson, OpenPage, Skip
+from kvlab.lab.book.blocks import Block, Button, Fold, Group, barred, said
+from kvlab.lab.book.links import BeginStep, GoOn, OpenLesson, OpenPage, Skip, Unfold
 from kvlab.lab.progress.after_tour import ENDING, leaves_chapter
 
 BEGIN = {
@@ -15,6 +15,7 @@ BEGIN = {
     Step.REPAIR: ("Open the case", "You cause the bug, and then you repair it."),
 }
 """The button of each step in a lesson."""
+OTHER_WAYS = Unfold(-1)  # a page numbers its own folds from 0
 
 
 def step_in_lesson(way: Way) -> Block:
@@ -29,12 +30,12 @@ def step_in_lesson(way: Way) -> Block:
 
 
 def build_in_lesson(way: Way, *, of_piece: bool) -> Block:
-    """Return the button in one of a lesson's two texts on Build. Only that of your track begins the step."""
+    """Return the button in one of a chapter's two texts on Build. Only that of your track begins the step."""
     if not way.here.has_tracks or of_piece == (way.track is Track.PIECES):
         return step_in_lesson(way)
     if of_piece:
         return barred(Button("Write this piece", OpenPage("piece"), "It's optional.", optional=True))
-    about = "You write the pieces, so your Build is further down."
+    about = "You write the pieces, so your task has its own page."
     return barred(Button("Go to my piece", GoOn(None, way.here), about, optional=way.is_done))
 
 
@@ -53,6 +54,11 @@ def after_step(way: Way) -> list[Block]:
         then = f"Then: {way.on.name}" if way.on is not None else ""
         return [Button(ENDING, GoOn(way.here, way.on), then)]
     return _next_and_skip(way, way.here)
+
+
+def other_ways(*buttons: Button) -> Block:
+    """Fold what else you can do with a file that passes, so the next step stands alone."""
+    return Fold("See my code run, and more", OTHER_WAYS, [Group(buttons, tight=True)])
 
 
 def end_of_lesson(way: Way) -> Block:

@@ -149,6 +149,7 @@ def test_book_leads_from_the_lesson_through_the_game_and_the_repair_back_to_the_
         mine.piece(case).write_text(repaired(case.key, RIGHT[case.key]["counts the forgets"]))
         passed = "What the real engineers did"
         await until(pilot, app, lambda: passed in text(app), passed, case.limit_s)  # all checks take seconds
+        await click_on(pilot, app, "See my code run, and more")
         await click_on(pilot, app, "Try your attack on your repair")
         await shows(pilot, app, "Your attack on your repair: step 0")
         await pilot.press("2", "2", "m")

@@ -31,6 +31,7 @@ from kvlab.explain.counterexample import Counterexample
 from kvlab.explain.violation import Crash
 from kvlab.lab.book.base_page import BookPage
 from kvlab.lab.book.links import Answer, BookLink, CallPage, GoOn, Unfold
+from kvlab.lab.book.navigation_buttons import OTHER_WAYS
 from kvlab.lab.book.pages.command_output import BreakPage, MeasurePage
 from kvlab.lab.book.pages.exercise import ExercisePage
 from kvlab.lab.book.pages.lesson import LessonPage
@@ -213,9 +214,10 @@ def test_the_exercise_offers_what_fits_the_verdict(
 def test_a_piece_that_passes_leads_on(reader: Reader) -> None:
     async def go_on() -> None:
         assert reader.link("Next: Repair") == GoOn(Stop(1, Step.BUILD), Stop(1, Step.REPAIR))
-        assert reader.context.page.viewport.chosen.link == reader.link("Run the servers with my code")
+        assert reader.context.page.viewport.chosen.link == reader.link("Next: Repair")
+        assert "Run the servers" not in reader.text
         assert "Measure ✓ done ▶ Type an attack Reach" in reader.text
-        reader.context.page.viewport.opened.add(Unfold(0))
+        reader.context.page.viewport.opened |= {Unfold(0), OTHER_WAYS}
         reader.context.redraw()
         assert "✓ A passes." in reader.text
         reader.presses("Read our solution")

@@ -98,7 +98,6 @@ class ExercisePage(BookPage):
         self._verdict: PieceVerdict | None = None
         self._checked_state: object = None  # of the file that the verdict or the trouble is about
         self._checking, self._missing, self._trouble = False, False, ""
-        self._has_run = False  # the servers, with your code
         self.keys = {"e": ("edit", self._edit), "h": ("tip", self._hint), "r": ("run", self._run_mine)}
         if isinstance(of, Chapter):
             with context.explained():
@@ -252,13 +251,12 @@ class ExercisePage(BookPage):
     def _passed(self, path: str) -> Iterator[Block]:
         yield said(f"It works! Is it homework? Then hand in {path}")
         way = replace(self._context.reader.way(Stop(self._chapter.number, Step.BUILD)), is_done=True)
-        run = Button("Run the servers with my code", CallPage(self._run_mine), optional=self._has_run)
-        onward = [
-            *navigation_buttons.after_step(way),
-            Button("Read our solution", CallPage(self._solution), optional=True),
-        ]
         yield said(way.sentence, "bold")
-        yield Group([*onward, run] if self._has_run else [run, *onward], tight=True)
+        yield Group(navigation_buttons.after_step(way), tight=True)
+        yield navigation_buttons.other_ways(
+            Button("Run the servers with my code", CallPage(self._run_mine), optional=True),
+            Button("Read our solution", CallPage(self._solution), optional=True),
+        )
 
     def _others(self) -> Iterator[Block]:
         yield from self._further()
@@ -309,7 +307,7 @@ class ExercisePage(BookPage):
         context, code = self._context, loader.all_own_code(stage, mine.running(stage), completed=True)
 
         def run() -> None:
-            self._has_run, self.viewport.chosen = True, None
+            self.viewport.chosen = None  # so Enter leads to the next step afterward
             context.redraw()
             if here := stop_of_code(stage, context.reader.noted):
                 context.reader.go_to(here)

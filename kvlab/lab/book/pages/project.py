@@ -146,15 +146,20 @@ class ProjectPage(ExercisePage):
 
     def _passed(self, path: str) -> Iterator[Block]:
         yield said(f"It works! Is it homework? Then hand in {path}")
-        yield from self._first_when_passed()
         yield from markdown.blocks_of(self._project.after, self._project.path.parent)
-        if (here := self._context.here_in_code()) is not None:
+        here, others = self._context.here_in_code(), [*self._other_buttons()]
+        run = Button("Run the servers with my code", CallPage(self._run_mine), optional=here is not None)
+        if here is None:
+            yield run
+        else:
             way = replace(self._context.reader.way(here), is_done=True)
             yield said(way.sentence, "bold")
             yield Group(navigation_buttons.after_step(way), tight=True)
-        yield Button("Run the servers with my code", CallPage(self._run_mine), optional=here is not None)
+            others.append(run)
+        if others:
+            yield navigation_buttons.other_ways(*others)
 
-    def _first_when_passed(self) -> Iterator[Block]:
+    def _other_buttons(self) -> Iterator[Button]:
         return iter(())
 
     def _others(self) -> Iterator[Block]:
@@ -223,8 +228,8 @@ class CasePage(ProjectPage):
         super().__init__(context, mine, of)
         self._games = games
 
-    def _first_when_passed(self) -> Iterator[Block]:
-        yield Button(TRY_ATTACK, CallPage(self._try_attack, label="watch"))
+    def _other_buttons(self) -> Iterator[Button]:
+        yield Button(TRY_ATTACK, CallPage(self._try_attack, label="watch"), optional=True)
 
     def _try_attack(self) -> None:
         self.viewport.go_past(CallPage(self._try_attack, label="watch"))  # so Enter leads on afterward
