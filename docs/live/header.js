@@ -12,13 +12,13 @@ function stopsAround(stop) {
   return stopsOf(stop.chapter).map((other) => (other.step === stop.step ? stop : other));
 }
 
-/** Show the steps of this stop's chapter. Without a stop, the header has none. */
-export function drawSteps(current) {
-  const stops = stopsAround(current);
+/** Show the steps of the chapter of `near`, and mark the `current` one. Without either, the header has none. */
+export function drawSteps(current, near = current) {
+  const stops = stopsAround(near);
   // A link that has the focus must stay.
   if (stops.at(-1) !== shown.at(-1)) steps.replaceChildren(...stops.map(linkToStep));
   shown = stops;
-  steps.hidden = !current;
+  steps.hidden = !near;
   for (const [index, stop] of stops.entries()) labelStep(steps.children[index], stop, current);
 }
 
@@ -33,9 +33,9 @@ function linkToStep(stop) {
   return made;
 }
 
-/** Keep the header up to date while the reader scrolls and works. `currentStop` returns where they are. */
-export function followSteps(currentStop) {
-  const draw = () => drawSteps(currentStop());
+/** Keep the header up to date while the reader scrolls and works. `currentStop` returns where they are. A page that is no step names one `near` it. */
+export function followSteps(currentStop, near) {
+  const draw = () => drawSteps(currentStop(), near);
   whenever(draw);
   addEventListener("scroll", draw, { passive: true });
   new ResizeObserver(draw).observe(document.querySelector("article"));

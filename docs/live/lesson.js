@@ -1,4 +1,5 @@
-// Puts the path into a lesson, the story of a case and the finale: each step's number, its button, and the way on.
+// Puts the path into a lesson, its page "Go further", the story of a case and the finale: each step's number, its button,
+// and the way on.
 import { ABOUT, MYDB } from "./chapters.js";
 import { backupOffer } from "./exercises/backup.js";
 import { followSteps } from "./header.js";
@@ -50,7 +51,7 @@ function offerStep(stop, place, text, address) {
   });
 }
 
-/** Link to the editor of the chapter's piece, above its commands under "Go further". */
+/** Link to the editor of the chapter's piece, above its commands. */
 function offerPiece(chapter) {
   const open = link(editorOf(chapter), "kv-quiet", "Write this piece in your browser");
   for (const event of ["click", "auxclick"]) open.addEventListener(event, keepDefaultTrack);
@@ -64,7 +65,7 @@ function offerPiece(chapter) {
 /** Return the note for a reader who writes the pieces: their task isn't the one under "Build it". */
 function noteOnPieces(build) {
   const task = element("p", "", "You write the pieces, so your task is in ");
-  const section = link(new URL("#inside-our-database", location.href), "", "Inside our database");
+  const section = link(new URL("../further/#inside-our-database", location.href), "", "Inside our database");
   task.append(section, ". The text below is for readers who grow their own.");
   const button = element("p", "");
   offerStep(build, button, "Write the code", editorOf(build.chapter));
@@ -122,12 +123,13 @@ function offerWayOut(last) {
   });
 }
 
-/** Return the button to the step after this one. */
-function wayOnFrom(last) {
+/** Return the button to the step after this one, with these links behind it. */
+function wayOnFrom(last, ...links) {
   const place = element("p", "kv-ways kv-way-out");
   whenever(() => {
     const { following } = way(last);
-    place.replaceChildren(element("span", "kv-advice", following?.advice), nextLink(null, following));
+    const advice = element("span", "kv-advice", following?.advice);
+    place.replaceChildren(advice, nextLink(null, following), ...links);
   });
   return place;
 }
@@ -148,9 +150,9 @@ function watchLearn(learn, nextHeading) {
   watcher.observe(end);
 }
 
-/** Return whether a reader who writes the pieces is at their task, which stands after the lesson's end. */
+/** Return whether a reader who writes the pieces is at their task. */
 function isAtOwnPiece() {
-  const headings = [...article.querySelectorAll(":scope > :is(h2, h3)")];
+  const headings = [...article.querySelectorAll(":scope > h2")];
   return track() === "pieces" && headings.findLast(isReached)?.id === "inside-our-database";
 }
 
@@ -168,18 +170,20 @@ export function leadThroughLesson(chapter) {
   const stops = stopsOf(chapter);
   const [learn, breakIt, build, repair] = stops;
   for (const stop of stops.slice(1)) numberStep(stop);
-  if (MYDB[chapter - 1]) {
-    offerTracks(build);
-    offerPiece(chapter);
-  } else {
-    offerStep(build, endOfSection(build), "Write the code", editorOf(chapter));
-  }
+  if (MYDB[chapter - 1]) offerTracks(build);
+  else offerStep(build, endOfSection(build), "Write the code", editorOf(chapter));
   if (repair) offerCase(repair);
   offerWayOut(stops.at(-1));
-  article.append(wayOnFrom(stops.at(-1)));
   watchLearn(learn, headingOf(breakIt));
-  const reached = () => stops.findLast((stop) => isReached(headingOf(stop))) ?? learn;
-  followSteps(() => (isAtOwnPiece() ? build : reached()));
+  followSteps(() => stops.findLast((stop) => isReached(headingOf(stop))) ?? learn);
+}
+
+export function leadThroughFurther(chapter) {
+  prepareForPrint();
+  const last = stopsOf(chapter).at(-1);
+  if (MYDB[chapter - 1]) offerPiece(chapter);
+  article.append(wayOnFrom(last, link(last.ending, "kv-quiet", "Back to the lesson")));
+  followSteps(() => (isAtOwnPiece() ? buildOf(chapter) : undefined), last);
 }
 
 export function leadThroughCase(name) {

@@ -34,6 +34,8 @@ const game = document.querySelector("[data-game]");
 if (game) import("./game/game.js").then(({ playIn }) => playIn(game));
 if (guess) import("./lesson.js").then(({ leadThroughLesson }) => leadThroughLesson(Number(guess.dataset.guess)));
 else if (game) import("./lesson.js").then(({ leadThroughCase }) => leadThroughCase(game.dataset.game));
+const continues = document.querySelector("[data-continues]")?.dataset.continues;
+if (continues) import("./lesson.js").then(({ leadThroughFurther }) => leadThroughFurther(Number(continues)));
 if (document.querySelector("[data-finale]")) import("./lesson.js").then(({ leadFromFinale }) => leadFromFinale());
 if (document.querySelector("[data-levels]")) import("./game/levels.js");
 if (document.querySelector("[data-lab]")) import("./lab/lab.js");

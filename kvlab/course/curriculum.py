@@ -68,8 +68,10 @@ AT = "at"
 
 SECTIONS = {Step.BREAK: "Break it", Step.BUILD: "Build it", Step.REPAIR: "Real systems"}
 """The heading of a lesson at which each step begins. Learn begins at the top."""
+FURTHER = "Go further"
+"""The name of a chapter's optional page, further.md."""
 PIECE_SECTION = "Inside our database"
-"""Where Build begins for a reader who writes the pieces. It's a part of "Go further"."""
+"""The heading of that page at which Build begins for a reader who writes the pieces."""
 
 
 class Lesson(msgspec.Struct, frozen=True):
@@ -141,7 +143,7 @@ class Stop(msgspec.Struct, frozen=True):
         return MYDB[self.chapter - 1] if self.has_tracks and track is Track.MYDB else self.key
 
     def section_on(self, track: Track) -> str:
-        """Return the heading of the lesson at which it begins. "": at the top."""
+        """Return the heading at which it begins. "": at the top of the lesson."""
         return PIECE_SECTION if self.has_tracks and track is Track.PIECES else SECTIONS.get(self.step, "")
 
     @property

@@ -84,7 +84,7 @@ def given_files(chapter: Exercise) -> Iterator[tuple[str, str]]:
         for source in sorted(chapter.folder.iterdir()):
             if source.is_file() and not any(fnmatch(source.name, left) for left in LEFT_OUT):
                 text = read_text(source)
-                yield source.name, standalone(text) if source.name == "lesson.md" else text
+                yield source.name, standalone(text) if source.name in ("lesson.md", "further.md") else text
     yield chapter.tests, tests_text(chapter)
 
 

@@ -16,7 +16,7 @@ You write your code here, and kvlab keeps your progress here.
 | where | what |
 | --- | --- |
 | `mydb/` | your database, with a folder for each chapter. `letter.md` in it is your task |
-| `chapters/` | each chapter's `lesson.md`, and a piece of our database that you can write instead |
+| `chapters/` | each chapter's `lesson.md`. Its optional `further.md` has a piece of our database to write |
 | `cases/` | bugs like those of real systems, for you to repair |
 | `projects/` | assignments in which you design a store |
 | `kvlab.txt` | your progress |

@@ -19,11 +19,12 @@ from kvlab.course.chapters import chapter
 from kvlab.course.curriculum import Step, steps_of
 from kvlab.course.predict import questions
 from kvlab.script.validate import read_scenario
-from tests.chapters.lessons import FENCE, LESSONS, ROOT, each_lesson
+from tests.chapters.lessons import FENCE, FURTHER_PAGES, LESSONS, ROOT, both_pages, each_lesson, each_page
 
 LATE_LESSONS = [ROOT / "docs" / "dynamo.md", ROOT / "docs" / "your-own-design.md"]
 PAGES = [
     *LESSONS,
+    *FURTHER_PAGES,
     *sorted(ROOT.glob("chapters/*/demo.md")),
     *sorted(ROOT.glob("chapters/cases/*/story.md")),
     *sorted((ROOT / "docs").glob("*.md")),
@@ -44,6 +45,7 @@ HEADINGS = [
 ]
 STORE_LINES_MAX = 12
 FOLDED = re.compile(r"<details markdown.*?</details>", re.DOTALL)
+ADDRESS = re.compile(r"^\[(\w+)\]:\s+(\S+)$", re.MULTILINE)
 INCLUDE = re.compile(r'--8<-- "(?P<path>[^":]+)(?::(?P<first>\d+):(?P<last>\d+))?"')
 
 
@@ -119,8 +121,21 @@ def test_a_lesson_has_its_parts_in_the_order_of_the_steps(lesson: Path) -> None:
 
 
 @each_lesson
+def test_a_lesson_ends_after_one_link(lesson: Path) -> None:
+    ending = lesson.read_text(encoding="utf-8").partition("## Go further\n")[2]
+    [paragraph] = ADDRESS.sub("", ending).strip().splitlines()
+    assert re.findall(r"\][(\[](.+?)[)\]]", paragraph) == ["further.md"]
+
+
+@each_lesson
+def test_no_title_of_a_lessons_code_is_a_path(lesson: Path) -> None:
+    titles = re.findall(r'^ *```.*title="(.*?)"', lesson.read_text(encoding="utf-8"), re.MULTILINE)
+    assert [title for title in titles if "/" in title] == []
+
+
+@each_lesson
 def test_what_is_no_step_stands_under_go_further(lesson: Path) -> None:
-    steps, _, further = lesson.read_text(encoding="utf-8").partition("## Go further")
+    steps, _, further = both_pages(lesson).partition("## Go further")
     assert not re.findall(r"\$ redis-cli|`kvlab break \d+`|^\*\*\d\.\*\* ", steps, re.MULTILINE)
     assert "`kvlab measure" in further
     assert "`kvlab measure" not in FOLDED.sub("", steps)
@@ -128,7 +143,7 @@ def test_what_is_no_step_stands_under_go_further(lesson: Path) -> None:
 
 @each_lesson
 def test_lesson_asks_its_guess_once_and_none_of_the_other_four(lesson: Path) -> None:
-    of, text = chapter(int(lesson.parent.name[:2])), lesson.read_text(encoding="utf-8")
+    of, text = chapter(int(lesson.parent.name[:2])), both_pages(lesson)
     asked = questions(read_scenario(of.file("predict.scenario")))
     assert [text.count(one.text) for one in asked] == [one.number == of.guess for one in asked]
 
@@ -172,7 +187,7 @@ def test_commands_print_what_the_page_shows(
 
 @pytest.mark.long
 def test_the_lab_tells_of_the_comparison_as_chapter_9_shows() -> None:
-    lesson = ROOT / "chapters" / "09_merkle" / "lesson.md"
+    lesson = ROOT / "chapters" / "09_merkle" / "further.md"
     [typed] = [text for _, text in blocks(lesson, "text") if "keys=4000" in text]
     [shown] = [text for _, text in blocks(lesson, "console") if text.startswith("$ kvlab lab")]
     command, _, told = shown.removeprefix("$ kvlab ").partition("\n")
@@ -180,10 +195,10 @@ def test_the_lab_tells_of_the_comparison_as_chapter_9_shows() -> None:
     assert prints(output, told), output
 
 
-@each_lesson
-def test_python_examples_in_lessons_give_the_shown_results(lesson: Path) -> None:
-    session = "\n".join(text for _, text in blocks(lesson, "pycon"))
-    examples = doctest.DocTestParser().get_doctest(session, {}, lesson.parent.name, str(lesson), 0)
+@each_page
+def test_python_examples_in_lessons_give_the_shown_results(page: Path) -> None:
+    session = "\n".join(text for _, text in blocks(page, "pycon"))
+    examples = doctest.DocTestParser().get_doctest(session, {}, page.parent.name, str(page), 0)
     told: list[str] = []
     doctest.DocTestRunner(verbose=False).run(examples, out=told.append)
     assert told == []
@@ -200,9 +215,8 @@ def printed() -> str:
 @pytest.mark.long
 def test_each_error_in_a_lesson_has_the_words_of_the_program() -> None:
     """Between names, numbers and punctuation, the words come from one text of the program, or from two."""
-    errors = [
-        line for lesson in LESSONS for _, text in blocks(lesson, "console") for line in text.splitlines()
-    ]
+    pages = [*LESSONS, *FURTHER_PAGES]
+    errors = [line for page in pages for _, text in blocks(page, "console") for line in text.splitlines()]
     errors = [line.partition(" ")[2].partition(" ")[2] for line in errors if line.startswith("(error) ")]
     known = printed()
     assert errors
@@ -212,10 +226,10 @@ def test_each_error_in_a_lesson_has_the_words_of_the_program() -> None:
             assert any(one in known and other in known for one, other in halves), (words, error)
 
 
-@pytest.mark.parametrize("lesson", [*LESSONS, *LATE_LESSONS], ids=lambda path: path.parent.name)
-def test_a_lesson_includes_exactly_the_code_that_its_title_names(lesson: Path) -> None:
+@pytest.mark.parametrize("page", [*FURTHER_PAGES, *LATE_LESSONS], ids=lambda path: path.parent.name)
+def test_a_page_includes_exactly_the_code_that_its_title_names(page: Path) -> None:
     """Includes use line numbers. The title says what should be there: `kvlab/core/ring.py: Ring.owner`."""
-    for match in FENCE.finditer(lesson.read_text(encoding="utf-8")):
+    for match in FENCE.finditer(page.read_text(encoding="utf-8")):
         include = INCLUDE.search(match["text"])
         if include is None:
             continue
@@ -231,8 +245,8 @@ def test_a_lesson_includes_exactly_the_code_that_its_title_names(lesson: Path) -
 
 
 @each_lesson
-def test_a_lesson_shows_a_few_lines_of_the_store_outside_a_fold_but_not_its_exercise(lesson: Path) -> None:
-    text = FOLDED.sub("", lesson.read_text(encoding="utf-8"))
+def test_a_chapter_shows_a_few_lines_of_the_store_outside_a_fold_but_not_its_exercise(lesson: Path) -> None:
+    text = FOLDED.sub("", both_pages(lesson))
     shown = re.findall(r'title="(kvlab/[^":]+): ([\w.]+)"', text)
     spans = [lines_of(path, name) for path, name in shown]
     assert 0 < sum(last - first + 1 for first, last in spans) <= STORE_LINES_MAX
@@ -269,7 +283,7 @@ def test_every_link_of_a_page_leads_somewhere(page: Path) -> None:
 
 @each_lesson
 def test_a_lesson_links_its_words_to_the_glossary(lesson: Path) -> None:
-    text = lesson.read_text(encoding="utf-8")
+    text = both_pages(lesson)
     title = text.partition("\n")[0].removeprefix("# ")
     glossary = (ROOT / "docs" / "glossary.md").read_text(encoding="utf-8")
     words = re.findall(
@@ -281,22 +295,23 @@ def test_a_lesson_links_its_words_to_the_glossary(lesson: Path) -> None:
         assert defined is None or defined[1], f"link it: [**{word}**][glossary]"
 
 
-@each_lesson
-def test_links_to_docs_work_in_the_repository_and_on_the_site(lesson: Path) -> None:
+@each_page
+def test_links_to_docs_work_in_the_repository_and_on_the_site(page: Path) -> None:
     """Markdown takes the first address of a name, and the site's Python-Markdown takes the last one."""
-    addresses = re.findall(r"^\[(\w+)\]:\s+(\S+)$", lesson.read_text(encoding="utf-8"), re.MULTILINE)
-    assert addresses
+    text = page.read_text(encoding="utf-8")
+    addresses = ADDRESS.findall(text)
+    assert set(re.findall(r"\]\[(glossary|leaders|start)\]", text)) <= {name for name, _ in addresses}
     for (name, here), (same, on_site) in zip(addresses[::2], addresses[1::2], strict=True):
         path, _, anchor = here.partition("#")
         assert (name, here) == (same, on_site.replace("../../", "../../docs/"))
-        assert (lesson.parent / path).is_file()
-        assert not anchor or anchor in slugs(lesson.parent / path)
+        assert (page.parent / path).is_file()
+        assert not anchor or anchor in slugs(page.parent / path)
 
 
-@each_lesson
-def test_scripts_that_a_lesson_only_includes_pass_too(lesson: Path) -> None:
-    included = re.findall(r'--8<-- "(chapters/[^"]+\.scenario)"', lesson.read_text(encoding="utf-8"))
-    run = {word for command, _ in console_output(lesson) for word in command.split()}
+@each_page
+def test_scripts_that_a_page_only_includes_pass_too(page: Path) -> None:
+    included = re.findall(r'--8<-- "(chapters/[^"]+\.scenario)"', page.read_text(encoding="utf-8"))
+    run = {word for command, _ in console_output(page) for word in command.split()}
     for script in set(included) - run:
         done = CliRunner().invoke(main, ["run", str(ROOT / script), "--world", "sim"])
         assert done.exit_code == 0, done.output

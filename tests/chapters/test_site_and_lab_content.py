@@ -21,7 +21,8 @@ each_place = pytest.mark.parametrize("place", ["site", "lab"])
 @pytest.mark.parametrize("page", PATH, ids=lambda page: page.parent.name)
 def test_the_site_names_the_terminal_only_under_go_further(page):
     assert TERMINAL.findall(path_in("site", page)) == []
-    assert "terminal" in text_in("site", page).partition("## Go further")[2]
+    further = page.with_name("further.md") if page in LESSONS else page
+    assert "terminal" in text_in("site", further).partition("# Go further")[2]
 
 
 @each_lesson

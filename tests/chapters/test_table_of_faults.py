@@ -15,7 +15,7 @@ from kvlab.script.validate import validated
 from kvlab.stages import STAGES
 from kvlab.web.publish.fault_tables import FIRST_STAGE, PLACE, WORDS, changes
 from tests.chapters.claims import FOLDER, assert_breaks, assert_passes
-from tests.chapters.lessons import LESSONS
+from tests.chapters.lessons import FURTHER_PAGES
 from tests.helpers.seeds import each_seed
 
 
@@ -99,8 +99,8 @@ LATER_STAGES = [stage.number for stage in STAGES if stage.number >= FIRST_STAGE]
 
 
 @pytest.mark.parametrize("stage", LATER_STAGES)
-def test_a_lesson_shows_the_changes_and_folds_the_whole_table(stage):
-    text = LESSONS[stage - 1].read_text(encoding="utf-8")
+def test_go_further_shows_the_changes_and_folds_the_whole_table(stage):
+    text = FURTHER_PAGES[stage - 1].read_text(encoding="utf-8")
     assert PLACE.findall(text) == [changes(stage)], "run `make generated-reference`"
     fold = text.partition("The whole table of faults")[2].partition("</details>")[0]
     assert f"$ kvlab stages {stage} --claims" in fold

@@ -126,7 +126,8 @@ def test_file_lesson_tips_and_first_check_agree_on_where_to_start(number):
     functions, asked = list(unwritten(of.starter)), first_failure(of, of.starter, of.check_names[0]).got
     (first,) = [name for name in functions if asked.startswith(f"{name} is not written yet")]
     names = first.split(".")
-    lesson = of.file("lesson.md").read_text(encoding="utf-8").partition("## Build it")[2]
+    page, heading = ("lesson.md", "Build it") if of.optional else ("further.md", "Inside our database")
+    lesson = of.file(page).read_text(encoding="utf-8").partition(f"## {heading}")[2]
     start = re.compile(r"(?:Start (?:at the top, )?with|\*\* Write) (?:[^.`]*`|the )(\w+)")
     names.append(first.removesuffix("_of"))  # "Start with the tokens"
     for text in (of.starter_text, lesson) if len(functions) > 1 else ():

@@ -54,11 +54,27 @@ def test_copied_lesson_contains_the_code_that_the_site_includes_and_no_links_to_
     mine: workspace.Workspace,
 ) -> None:
     lesson = (mine.chapter_folder(STORE) / "lesson.md").read_text()
-    assert "async def put(self, key: Key, item: Item, w: int | None = None) -> None:\n" in lesson
+    further = (mine.chapter_folder(STORE) / "further.md").read_text()
+    assert "async def put(self, key: Key, item: Item, w: int | None = None) -> None:\n" in further
     assert '\n"""Measure one write of 100 bytes:' in lesson
     assert "These programs are its **clients**." in lesson
-    for path in mine.folder.rglob("lesson.md"):
-        assert not re.search(r"--8<--|\[(glossary|leaders)\]", path.read_text()), path
+    mine.add_all()
+    for path in *mine.folder.rglob("lesson.md"), *mine.folder.rglob("further.md"):
+        assert not re.search(r"--8<--|\[(glossary|leaders|start)\]", path.read_text()), path
+        for link in re.findall(r"\]\(([\w./-]+\.md)", path.read_text()):
+            assert (path.parent / link).is_file(), (path, link)
+
+
+def test_older_workspace_has_the_task_of_a_piece_in_its_lesson_until_an_update(
+    mine: workspace.Workspace,
+) -> None:
+    def said() -> str:
+        return " ".join(line for line, _ in stand(CheckOutcome.TO_DO).screen(mine.piece(STORE)))
+
+    mine.piece(STORE).with_name("further.md").unlink()
+    assert re.search(r'Read "Inside our database" in \S+/lesson.md', said())
+    mine.update()
+    assert re.search(r'Read "Inside our database" in \S+/further.md', said())
 
 
 def test_init_refuses_a_folder_with_files(tmp_path: Path) -> None:

@@ -10,8 +10,9 @@ ROOT = Path(__file__).parents[2]
 NAV = re.findall(r"^ +- .*?([\w/-]+)\.md$", (ROOT / "mkdocs.yml").read_text(encoding="utf-8"), re.MULTILINE)
 IN_NAV = [f"{name}/".removesuffix("index/") for name in NAV]
 LESSONS = [f"{of.place}/lesson/" for of in chapters().values()]
+FURTHER_PAGES = [f"{of.place}/further/" for of in chapters().values()]
 STORIES = [f"chapters/cases/{name}/story/" for name in CASES]
-PAGES = ["", "chapters/", "game/", *LESSONS, "your-database/", *STORIES, *IN_NAV, "licenses/"]
+PAGES = ["", "chapters/", "game/", *LESSONS, *FURTHER_PAGES, "your-database/", *STORIES, *IN_NAV, "licenses/"]
 
 CHECK = """axe.run({
     resultTypes: ["violations"],

@@ -125,11 +125,12 @@ def test_reader_with_pieces_is_asked_once_and_a_teachers_link_chooses(quiet_page
 @pytest.mark.usefixtures("without_python")
 def test_new_reader_who_goes_further_with_a_piece_is_not_asked(quiet_page):
     page = quiet_page
-    page.goto("chapters/03_ring/lesson/")
+    page.goto("chapters/03_ring/further/")
     page.get_by_role("link", name="Write this piece").click()
     expect(page.locator(".kv-heading")).to_contain_text("Chapter 3: Go further")
     write(page, "begun = 1")
     page.go_back()
+    page.get_by_role("link", name="Back to the lesson").click()
     leads_to(page, "mydb-3")
 
 

@@ -132,6 +132,7 @@ def test_copy_button_takes_only_what_a_reader_types(quiet_page: Page) -> None:
 
     quiet_page.get_by_text("The run as text").first.click()
     assert copied("$ kvlab run") == "kvlab run chapters/03_ring/owner_leaves.scenario --world sim"
+    quiet_page.goto("chapters/03_ring/further/")
     quiet_page.locator("details").evaluate_all("folds => folds.forEach((fold) => { fold.open = true })")
     python = InteractiveConsole()
     for line in copied("four = ring(4").splitlines():

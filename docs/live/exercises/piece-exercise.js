@@ -85,7 +85,7 @@ export class PieceExercise extends Exercise {
   }
 
   showTask() {
-    const section = MYDB[this.chapter - 1] ? "#inside-our-database" : "#build-it";
+    const section = MYDB[this.chapter - 1] ? "../further/#inside-our-database" : "#build-it";
     const lesson = link(this.lesson + section, "", "Read the lesson");
     this.task.innerHTML = introductionOf(this.about.starter);
     this.task.append(element("p", "", "The top of the file says more. ", lesson));

@@ -188,7 +188,7 @@ function watchButton(path, look) {
 
 /** A screen has one main action. It's no optional run, and not the second of two runs in a row. */
 function isMainAction(transcript) {
-  return !transcript.matches("#go-further ~ *, details *, .kv-transcript + p + *");
+  return !transcript.matches("[data-continues] *, #go-further ~ *, details *, .kv-transcript + p + *");
 }
 
 /** Put the button of a run before its folded transcript, or else after its command. */
@@ -207,12 +207,17 @@ function offerTour(stage, block) {
   block.after(link);
 }
 
-/** Open the scenario of a shared link. An older link may name one that has no button on this page. */
+/** Open the scenario of a shared link. An older link may name one without a button, or one that has moved to "Go further". */
 function openSharedRun(lesson) {
   const shared = new URLSearchParams(location.hash.slice(1));
   const path = shared.get("run");
   const isNamed = (code) => code.textContent.match(COMMAND)?.[1] === path;
-  if (!path || ![...lesson.querySelectorAll("code")].some(isNamed)) return;
+  if (!path) return;
+  if (![...lesson.querySelectorAll("code")].some(isNamed)) {
+    const further = lesson.querySelector('a[href="../further/"]');
+    if (further) location.replace(further.href + location.search + location.hash);
+    return;
+  }
   const offered = [...lesson.querySelectorAll(".kv-run-here")].find(({ dataset }) => dataset.path === path);
   const button = offered ?? lesson.appendChild(watchButton(path, "kv-reset"));
   button.closest("details")?.setAttribute("open", "");

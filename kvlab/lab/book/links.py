@@ -64,6 +64,15 @@ class OpenChapter(BookLink, frozen=True):
     number: int
 
 
+class OpenFurther(BookLink, frozen=True):
+    """Open a chapter's further.md."""
+
+    once = False
+    by_itself = False  # it's no step, so Enter reads past it
+    number: int
+    anchor: str = ""
+
+
 class OpenPage(BookLink, frozen=True):
     name: str  # a side, or one of the other pages
 

@@ -191,11 +191,14 @@ class _LessonReader:
 
     def _target(self, address: str) -> BookLink | None:
         """Return the link to this address, or None if only the site has that page."""
-        path = (self._folder / address.partition("#")[0].replace("chapters/", "../chapters/")).resolve()
+        file, _, anchor = address.partition("#")
+        path = (self._folder / file.replace("chapters/", "../chapters/")).resolve()
         if path.suffix != ".md" or not path.is_file():
             return None
         if path.name == "lesson.md" and (chapter := CHAPTER.fullmatch(path.parent.name)):
             return links.OpenChapter(int(chapter[1]))
+        if path.name == "further.md" and (chapter := CHAPTER.fullmatch(path.parent.name)):
+            return links.OpenFurther(int(chapter[1]), anchor)
         if path.parent.name in CASES:
             return links.OpenCase(path.parent.name)
         lesson = next((lesson for lesson in LESSONS if lesson.file == path), None)

@@ -2,15 +2,26 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from functools import partial
 from typing import Protocol
 
-from kvlab.course.curriculum import FINALE, FINALE_PAGE, OWN_DESIGN, Lesson, Step, Stop, ending_of
+from kvlab.course.curriculum import (
+    FINALE,
+    FINALE_PAGE,
+    OWN_DESIGN,
+    PIECE_SECTION,
+    SECTIONS,
+    Lesson,
+    Step,
+    Stop,
+    ending_of,
+)
 from kvlab.course.exercise_interface import ProjectExercise, exercise, our_cases
 from kvlab.errors import UserError, listed
 from kvlab.lab.book import links
 from kvlab.lab.book.open_game import Games
-from kvlab.lab.book.pages.lesson import LessonPage
+from kvlab.lab.book.pages.lesson import FurtherPage, LessonPage
 from kvlab.lab.book.shared_state import BookContext
 from kvlab.lab.progress.after_tour import leaves_chapter
 
@@ -21,10 +32,11 @@ class Pages(Protocol):
     context: BookContext
 
     @property
-    def lesson(self) -> LessonPage | None: ...
+    def lesson(self) -> LessonPage | FurtherPage | None: ...
     @property
     def text_side(self) -> links.Side: ...
-    def open(self, number: int) -> None: ...
+    def open_lesson(self, number: int) -> None: ...
+    def open_further(self, number: int, heading: str) -> None: ...
     def open_project(self, of: ProjectExercise) -> None: ...
     def read_lesson(self, lesson: Lesson) -> None: ...
     def turn(self, side: links.Side) -> None: ...
@@ -115,10 +127,14 @@ class Navigation:
                 self._read(stop.chapter, stop.section_on(self._context.reader.track))
                 self._context.reader.visit(stop)
 
-            if stop.chapter == self._context.chapter.number:
-                look()
-            else:
-                self._context.after_asking(f"Chapter {stop.chapter} has its own cluster.", look)
+            self.in_chapter(stop.chapter, look)
+
+    def in_chapter(self, number: int, do: Callable[[], None]) -> None:
+        """Do what opens this chapter. If that ends a cluster that you have played with, ask first."""
+        if number == self._context.chapter.number:
+            do()
+        else:
+            self._context.after_asking(f"Chapter {number} has its own cluster.", do)
 
     def skip(self) -> None:
         """Do what the button to skip does. If there is none in sight, skip the step on the screen."""
@@ -136,13 +152,14 @@ class Navigation:
             self.go_after_asking(here, context.reader.way(here).following)
 
     def _read(self, number: int, heading: str) -> None:
-        context = self._context
-        self._book.open(number)
-        while len(context.stack) > 1:
-            context.pop()
+        self._book.open_lesson(number)
         assert self._book.lesson is not None
-        self._book.lesson.show(heading)
-        context.changed()
+        if heading == PIECE_SECTION:
+            self._book.lesson.show(SECTIONS[Step.BUILD])  # Esc leads there
+            self._book.open_further(number, heading)
+        else:
+            self._book.lesson.show(heading)
+        self._context.changed()
 
     # -- a guess -----------------------------------------------------------------------------------
 

@@ -19,15 +19,15 @@ class Viewport:
     Enter always leads onward: what it has passed isn't chosen again, until you move in another way.
     """
 
-    def __init__(self, block: int = 0) -> None:
-        """`block` is the one at the top, once the page is laid out."""
+    def __init__(self, block: int = 0, ending: int = 0) -> None:
+        """`block` is at the top once the page is laid out. `ending` can get there, however little follows."""
         self.page, self.top, self.height = PageRows(), 0, 1
         self.chosen: Target | None = None
         self.opened: set[BookLink] = set()  # folds and terms
         self.sought = ""
         self._passed: set[BookLink] = set()
         self._found = -1  # the row of the last match
-        self._first_block = block
+        self._first_block, self._ending = block, ending
 
     @property
     def block(self) -> int:
@@ -43,7 +43,8 @@ class Viewport:
 
     @property
     def top_max(self) -> int:
-        return max(0, len(self.page.rows) - self.height)
+        ending = self.page.starts[self._ending] if self.page.starts else 0
+        return max(ending, len(self.page.rows) - self.height)
 
     @property
     def _screen(self) -> int:

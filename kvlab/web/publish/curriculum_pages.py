@@ -9,6 +9,7 @@ from kvlab.course.chapters import Chapter, chapter, chapters
 from kvlab.course.curriculum import (
     FINALE,
     FINALE_PAGE,
+    FURTHER,
     OWN_DESIGN,
     SECTIONS,
     TRACKS,
@@ -80,16 +81,21 @@ def _steps(of: Chapter) -> list[tuple[Step, str]]:
 
 
 def lessons_template() -> Iterator[str]:
-    """Yield what the theme shows above each lesson, by the lesson's address."""
-    lessons = {
-        f"{of.place}/lesson/": {
+    """Yield what the theme shows above each lesson and each page "Go further", by their addresses."""
+    lessons: dict[str, dict[str, object]] = {}
+    for of in chapters().values():
+        lesson = lessons[f"{of.place}/lesson/"] = {
             "title": f"{of.number}. {of.topic or of.title}",
             "label": f"{_label(of)} · {of.topic or of.title}",
             "headline": of.bad_day or of.title,
             "steps": _steps(of),
         }
-        for of in chapters().values()
-    }
+        lessons[f"{of.place}/further/"] = lesson | {
+            "title": f"{FURTHER}: {of.topic or of.title}",
+            "headline": FURTHER,
+            "steps": [(step, f"../lesson/{anchor}") for step, anchor in _steps(of)],
+            "continues": of.number,
+        }
     lessons[f"{FINALE_PAGE.page}/"] = {
         "title": FINALE_TOPIC,
         "label": f"{FINALE.step} · {FINALE_TOPIC}",

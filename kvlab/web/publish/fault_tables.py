@@ -79,6 +79,6 @@ def _named(faults: Collection[Fault]) -> str:
     return ", ".join(WORDS[fault] for fault in Fault if fault in faults)
 
 
-def with_changes(lesson: str, stage: int) -> str:
-    """Return the lesson with today's changes in their place."""
-    return PLACE.sub(changes(stage), lesson) if stage >= FIRST_STAGE else lesson
+def with_changes(page: str, stage: int) -> str:
+    """Return a further.md with today's changes in their place."""
+    return PLACE.sub(changes(stage), page) if stage >= FIRST_STAGE else page

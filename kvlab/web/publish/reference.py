@@ -561,5 +561,5 @@ if __name__ == "__main__":
     for name in PAGES:
         (DOCS / name).write_text(page(name), encoding="utf-8")
     for number, chapter in chapters().items():
-        lesson = chapter.file("lesson.md")
-        lesson.write_text(with_changes(lesson.read_text(encoding="utf-8"), number), encoding="utf-8")
+        further = chapter.file("further.md")
+        further.write_text(with_changes(further.read_text(encoding="utf-8"), number), encoding="utf-8")

@@ -3,15 +3,15 @@
 Each chapter has a file here. A `[[claim]]` in it has:
 
     says      the book's own words. If they change, the test fails, so you look at the run again
-    page      where they stand, if not in the lesson: hints.md, exam.toml, a scenario, or docs/leaders.md
+    page      where they stand, if not in lesson.md or further.md: such as hints.md, exam.toml or a scenario
     run       a scenario that must pass. `# takes 0 to 10 ms` after a command says how long that one may take
     file      the same, if the chapter has the scenario already
     breaks    a guarantee that must be broken at the end
     python    assertions in place of a scenario, for what no client can see
 
 A scenario without `seed=` must pass with other seeds too. Each "if" and "unless" of a lesson, a demo or
-predict.scenario is part of a claim, or it's in `not_about_a_stage`. Questions and the section "Real systems"
-are left out. So are the hints, because nearly all their conditions are steps of the reader's own code.
+predict.scenario is part of a claim, or it's in `not_about_a_stage`. Questions and both sections on real
+systems are left out. So are the hints, because nearly all their conditions are steps of the reader's code.
 
 A run answers the questions of exam.toml and predict.scenario, but a person wrote their explanations. So
 `[exam]` and `[predict]` have each explanation with the answers that it explains, for an exam one for each

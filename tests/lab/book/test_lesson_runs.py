@@ -14,6 +14,7 @@ from kvlab.script.commands import Delete, Get, Predict, Put, Say, Skew
 from kvlab.script.find_demos import chapters_folder
 from kvlab.script.run import config_of
 from kvlab.script.validate import read_scenario
+from tests.chapters.lessons import both_pages
 from tests.helpers.seeds import FIRST
 
 RUN = re.compile(r'(?:kvlab run chapters/|title="chapters/|data-scenario=")(\d\d_\w+/\w+)\.scenario')
@@ -76,7 +77,7 @@ STORIES = {
 
 
 def lesson(number):
-    return markdown.SITE_ONLY.sub("", chapter(number).file("lesson.md").read_text(encoding="utf-8"))
+    return markdown.SITE_ONLY.sub("", both_pages(chapter(number).file("lesson.md")))
 
 
 RUNS = [(number, name) for number in chapters() for name in dict.fromkeys(RUN.findall(lesson(number)))]

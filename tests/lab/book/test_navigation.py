@@ -111,6 +111,9 @@ class Student:
             await until(
                 self.pilot, self.app, lambda: "It works!" in text(self.app), "the checks", limit_s=120
             )
+            await settle(self.pilot, self.app)
+            self.screens.append(text(self.app))
+            await self.pilot.press("enter" if context.project else "r")  # the servers, with their code
         elif (
             context
             and context.side == "cluster"
@@ -139,7 +142,7 @@ def test_first_start_leads_through_chapter_1_with_few_words_of_our_own():
             "Ann puts milk",
             "· your guess",
             "Sum it up",
-            "Watch the bad day again",
+            "See my code run, and more",
             "Is Ann's milk still there?",
             "a race",
             "Plum's server is fast",
@@ -256,13 +259,30 @@ def test_instructor_goes_from_tour_to_tour_and_leaves_no_progress():
 
 @pytest.mark.parametrize("number", chapters())
 def test_lesson_offers_each_step_once_and_then_the_way_out(number):
-    blocks = markdown.read(chapter(number).file("lesson.md"))
-    piece = [Step.BUILD] if Stop(number, Step.BUILD).has_tracks else []
-    assert [block.step for block in blocks if isinstance(block, StepHere)] == [
-        *steps_of(number),
-        None,
-        *piece,
-    ]
+    def steps(page):
+        blocks = markdown.read(chapter(number).file(page))
+        return [block.step for block in blocks if isinstance(block, StepHere)]
+
+    assert steps("lesson.md") == [*steps_of(number), None]
+    assert steps("further.md") == ([Step.BUILD] if Stop(number, Step.BUILD).has_tracks else [])
+
+
+@pytest.mark.long
+def test_place_beyond_the_end_of_a_lesson_opens_at_its_ending_whose_link_goes_further():
+    """Up to 0.10.0, that page was the second half of the lesson."""
+    user_state.save(user_state.Bookmark(chapter=2, side="lesson", places={2: 500}))
+
+    async def read(pilot, app):
+        await shows(pilot, app, "Still broken")
+        await pilot.press("end", "end", "enter")
+        await shows(pilot, app, "Go further: CAP")
+        await pilot.press("c")
+        await click_on(pilot, app, "Look closer")
+        await shows(pilot, app, "Look closer", "The whole table")
+        await pilot.press("escape")
+        await shows(pilot, app, "Go further", "Next: ")
+
+    book(read)
 
 
 @pytest.mark.processes(sometimes=True)  # a check may not have begun when its page shows
@@ -286,6 +306,8 @@ def test_reader_of_the_pieces_is_asked_once_and_can_try_a_piece_or_go_back_to_th
         await pilot.press("2")
         await shows(pilot, app, "Inside our database", "[Build]")
         assert mine.track() is Track.PIECES
+        await pilot.press("escape")
+        await shows(pilot, app, "Build it")
 
     book(choose)
 

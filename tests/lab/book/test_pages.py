@@ -19,6 +19,7 @@ from kvlab.lab.book.links import (
     BookLink,
     Explain,
     OpenChapter,
+    OpenFurther,
     OpenPage,
     PlayFigure,
     ReadFile,
@@ -41,13 +42,11 @@ def _own_state(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.long
+@pytest.mark.parametrize("page", ["lesson.md", "further.md"])
 @pytest.mark.parametrize("number", chapters())
-def test_a_lesson_fits_next_to_the_picture_and_all_in_it_leads_somewhere(number: int) -> None:
+def test_a_lesson_fits_next_to_the_picture_and_all_in_it_leads_somewhere(number: int, page: str) -> None:
     of = chapter(number)
-    source, blocks = (
-        of.file("lesson.md").read_text(encoding="utf-8"),
-        markdown.read(of.file("lesson.md"), ascii=True),
-    )
+    source, blocks = of.file(page).read_text(encoding="utf-8"), markdown.read(of.file(page), ascii=True)
     sheet = lay_out(blocks, 53, Theme(color=False), set(folds_with("", blocks)))
     text = "\n".join(row.plain for row in sheet.rows)
     assert max(row.cell_len for row in sheet.rows) <= 53
@@ -62,12 +61,14 @@ def test_a_lesson_fits_next_to_the_picture_and_all_in_it_leads_somewhere(number:
     for term in re.findall(r"\[\*\*([^\]]+)\*\*\]\[glossary\]", source):
         assert glossary.look_up(term), term
     asked = [one.text for one in predict.questions(read_scenario(of.file("predict.scenario")))]
-    assert [block.question in asked for block in blocks if isinstance(block, GuessHere)] == [True]
+    guesses = [block.question in asked for block in blocks if isinstance(block, GuessHere)]
+    assert guesses == ([True] if page == "lesson.md" else [])
 
 
+@pytest.mark.parametrize("page", ["lesson.md", "further.md"])
 @pytest.mark.parametrize("number", chapters())
-def test_a_lesson_in_the_terminal_asks_for_nothing_that_only_the_site_has(number: int) -> None:
-    path = chapter(number).file("lesson.md")
+def test_a_lesson_in_the_terminal_asks_for_nothing_that_only_the_site_has(number: int, page: str) -> None:
+    path = chapter(number).file(page)
     text = " ".join(words for block in markdown.read(path) for words in words_in(block))
     assert not re.findall(
         r"\bbuttons?\b|the switch off|[Tt]urn on|slider|\bdrag|you click|In the figures", text
@@ -249,6 +250,7 @@ def test_an_open_fold_or_term_shows_its_text() -> None:
         ("`kvlab hint 5`, `kvlab break 5`, `kvlab break 6`", [OpenPage("piece"), OpenPage("break")]),
         ("[a](../06_clocks/lesson.md#b) [c](quorum.py) [d](nowhere.md)", [OpenChapter(6)]),
         ("[a](piece/hints.md)", [ReadFile(chapter(5).file("hints.md").resolve())]),
+        ("[a](../02_cap/further.md#look-closer)", [OpenFurther(2, "look-closer")]),
         ("```\nkvlab check 5 --watch\n```", [Unfold(0)]),
         ('```text title="chapters/a.scenario"\nb\n```', [WatchRun(Path("a.scenario"))]),
         (f"| a |\n| - |\n| [{'long ' * 12}](../06_clocks/lesson.md) |", [OpenChapter(6)]),

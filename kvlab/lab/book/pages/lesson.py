@@ -1,12 +1,14 @@
-"""The lesson of a chapter, and its table of contents."""
+"""The pages of the book that have a table of contents: the lessons, and each chapter's "Go further"."""
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from pathlib import Path
 
 from kvlab.course.curriculum import (
     FINALE,
+    FURTHER,
     PIECE_SECTION,
     SECTIONS,
     Lesson,
@@ -28,8 +30,15 @@ from kvlab.lab.book.shared_state import BookContext
 from kvlab.lab.book.viewport import Viewport
 
 
+def _anchor(heading: str) -> str:
+    return re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-")
+
+
 class _Sections(BookPage):
     """A Markdown file with a table of contents."""
+
+    _top = "The bad day"
+    """What the table of contents calls the first heading."""
 
     def __init__(self, context: BookContext, path: Path) -> None:
         super().__init__(blocks=markdown.read(path, ascii=context.look.ascii))
@@ -50,7 +59,7 @@ class _Sections(BookPage):
     def _contents(self) -> None:
         entries = []
         for at, heading in self._headings():
-            button = Button(heading.text if at else "The bad day", CallPage(self._go_to, (at,)))
+            button = Button(heading.text if at else self._top, CallPage(self._go_to, (at,)))
             entries.append(Group([button], "   " if heading.level > 2 else ""))
         page = BookPage("contents", [Heading("Contents"), Group(entries, tight=True)])
         self._context.push(page, CallPage(self._go_to, (self._section()[0],)))
@@ -58,6 +67,15 @@ class _Sections(BookPage):
     def _go_to(self, block: int) -> None:
         self.viewport.go_to_block(block)
         self._context.pop()
+
+    def _block_of(self, heading: str) -> int:
+        """Find a heading by its text or its anchor. Return 0 if there is none."""
+        found = (at for at, one in self._headings() if heading in (one.text, _anchor(one.text)))
+        return next(found, 0)
+
+    def show(self, heading: str) -> None:
+        """Scroll to this heading, or to the top if it's ""."""
+        self.viewport.begin_at(self._block_of(heading))
 
 
 class LateLessonPage(_Sections):
@@ -97,7 +115,8 @@ class LessonPage(_Sections):
     def __init__(self, context: BookContext) -> None:
         super().__init__(context, context.chapter.file("lesson.md"))
         number = context.chapter.number
-        self.viewport = Viewport(context.mark.places.get(number, 0))
+        self._ending = self._block_of(ending_of(number))
+        self.viewport = Viewport(context.mark.places.get(number, 0), self._ending)
         self._quiz = Quiz(context)
         self._steps = steps_of(number)
 
@@ -118,26 +137,41 @@ class LessonPage(_Sections):
                 case _:
                     yield block
 
-    def _block_of(self, heading: str) -> int:
-        return next((at for at, found in self._headings() if found.text == heading), 0)
-
-    def _is_at_your_piece(self) -> bool:
-        at = self.viewport.block_in_use
-        above = [heading.text for block, heading in self._headings() if block <= at and heading.level <= 3]
-        return self._context.reader.track is Track.PIECES and above[-1:] == [PIECE_SECTION]
-
     def step(self) -> Step:
         """Return the step whose part of the lesson you are reading."""
-        if self._is_at_your_piece():
-            return Step.BUILD
         at = self.viewport.block_in_use
         return [step for step in self._steps if self._block_of(SECTIONS.get(step, "")) <= at][-1]
 
     def is_at_its_end(self) -> bool:
         """Return whether all steps lie above what you are reading."""
-        ending = self._block_of(ending_of(self._context.chapter.number))
-        return self.viewport.block_in_use >= ending and not self._is_at_your_piece()
+        return self.viewport.block_in_use >= self._ending
 
-    def show(self, heading: str) -> None:
-        """Scroll to this heading, or to the top if it's ""."""
-        self.viewport.begin_at(self._block_of(heading))
+
+class FurtherPage(_Sections):
+    """further.md. It lies on top of the lesson, and comes after its steps, except for a piece's Build."""
+
+    _top = FURTHER
+
+    def __init__(self, context: BookContext) -> None:
+        super().__init__(context, context.chapter.file("further.md"))
+
+    def where(self) -> str:
+        return super().where() or FURTHER
+
+    def blocks(self) -> Iterator[Block]:
+        build = Stop(self._context.chapter.number, Step.BUILD)
+        for block in self.fixed:
+            if isinstance(block, StepHere):
+                yield navigation_buttons.build_in_lesson(self._context.reader.way(build), of_piece=True)
+            else:
+                yield block
+        yield Button("Back to the lesson", CallPage(self._context.pop))
+
+    def step(self) -> Step:
+        return steps_of(self._context.chapter.number)[-1] if self.is_at_its_end() else Step.BUILD
+
+    def is_at_its_end(self) -> bool:
+        """Return whether all steps lie behind what you are reading."""
+        at = self.viewport.block_in_use
+        above = [heading.text for block, heading in self._headings() if block <= at and heading.level <= 2]
+        return self._context.reader.track is not Track.PIECES or above[-1:] != [PIECE_SECTION]

@@ -82,6 +82,7 @@ ONLY_TO_WORK = (
     *("web/debugger/", "game/own_code/check_playback.py"),
     *("course/mydb/checks/", "course/mydb/harness.py", "course/projects/run_checks.py"),
     *("course/mydb/checkpoints.py", "course/mydb/contract.py", "course/mydb/milestones.py"),
+    "course/mydb/declared_promises.py",
     *("course/as_test.py", "course/compare.py", "course/measuring.py", "course/predict.py"),
     *("course/progress/", "course/verdict_json.py", "course/workspace.py", "world/blocking.py"),
     *("course/curriculum.py", "course/workspace_zip.py", "course/mydb/starting_file.py"),
@@ -267,8 +268,9 @@ def files_of(name: str) -> dict[str, bytes]:
         for file in sorted(package.rglob("*.py")):
             if not file.relative_to(package).as_posix().startswith(left_out):
                 found[file.relative_to(ROOT).as_posix()] = file.read_bytes()
-        for lesson in chapters.glob("*/lesson.md"):  # the scenarios that it runs, but no solutions
-            for path in re.findall(r"kvlab run (chapters/\S+\.scenario)", lesson.read_text(encoding="utf-8")):
+        pages = [*chapters.glob("*/lesson.md"), *chapters.glob("*/further.md")]
+        for page in pages:  # the scenarios that it runs, but no solutions
+            for path in re.findall(r"kvlab run (chapters/\S+\.scenario)", page.read_text(encoding="utf-8")):
                 beside.append(ROOT / path)
         beside += [example(name) for name in EXAMPLES]
         beside += [*chapters.glob("*/chapter.toml"), *chapters.glob("*/*level.toml")]  # for the game
