@@ -19,7 +19,7 @@ from tests.helpers.seeds import each_seed
 
 CONDITION = re.compile(r"(?<!as )(?<!\"only )\b(if|unless)\b", re.IGNORECASE)
 SENTENCE_END = re.compile(r"[.?!](?=[\")]*\s)|\n")
-REAL_SYSTEMS = re.compile(r"^## Real systems\n.*?(?=^## )", re.DOTALL | re.MULTILINE)
+REAL_SYSTEMS = re.compile(r"^## Real systems.*?(?=^## |\Z)", re.DOTALL | re.MULTILINE)
 GUARDED_PAGES = ("lesson.md", "demo.scenario", "predict.scenario")
 EXAM_CART = 42
 each_chapter = pytest.mark.parametrize(
@@ -71,7 +71,10 @@ def prose_of(page: Path) -> str:
         return "".join(f"{asked.text}\n{asked.why}\n" for asked in exam.templates(page))
     if page.name == "hints.md":  # its lines are wrapped
         return " ".join(page.read_text(encoding="utf-8").split())
-    text = re.sub(r"</?span[^>]*>", "", FENCE.sub("", page.read_text(encoding="utf-8")))
+    text = page.read_text(encoding="utf-8")
+    if page.name == "lesson.md":  # a claim may stand on either page of the lesson
+        text += page.with_name("further.md").read_text(encoding="utf-8")
+    text = re.sub(r"</?span[^>]*>", "", FENCE.sub("", text))
     return re.sub(r"\[([^\[\]]+)\](\[\w+\]|\([^)]+\))", r"\1", text).replace("*", "")
 
 

@@ -1,21 +1,24 @@
-"""Up to "Go further", a lesson shows only the reader's kind of Python. It's real code, and only a part."""
+"""A lesson shows only the reader's kind of Python. It's real code, and only a part."""
 
+import inspect
 import re
 
 import pytest
 
 import kvlab
+from kvlab.core import raft
 from kvlab.course.chapters import chapter
 from kvlab.course.mydb.task import task
-from tests.chapters.lessons import FENCE
+from tests.chapters.lessons import FENCE, ROOT
 
 each_chapter = pytest.mark.parametrize("number", range(1, 10))
 NOT_FROM_OUR_SOLUTION = (1, 2)
 """These chapters show a server that is still wrong. A test below runs each."""
+PRESCRIBED_METHODS = {"__init__", "run", "put", "get", "replicas", "alive"}
 
 
 def main_text(number):
-    return chapter(number).file("lesson.md").read_text(encoding="utf-8").partition("## Go further")[0]
+    return chapter(number).file("lesson.md").read_text(encoding="utf-8")
 
 
 def snippets(number):
@@ -36,6 +39,25 @@ def test_main_text_has_no_code_of_our_database(number):
     included = re.findall(r'--8<-- "([^":]+\.py)', main_text(number))
     assert set(included) <= {"docs/designs/dynamo_empty.py", "chapters/01_hashmap/write_cost.py"}
     assert re.findall(r"```pycon|(?:from|import) kvlab\.\w+", main_text(number)) == []
+
+
+def test_chapter_10_includes_only_our_rule_for_commits():
+    lines, first = inspect.getsourcelines(raft.committed)
+    included = re.findall(r'--8<-- "(.+)"', main_text(10))
+    assert included == [f"kvlab/core/raft.py:{first}:{first + len(lines) - 1}"]
+
+
+@pytest.mark.parametrize("number", range(1, 11))
+def test_no_title_of_a_code_block_is_a_path(number):
+    assert re.findall(r'title="[^"]*/[^"]*"', main_text(number)) == []
+
+
+@pytest.mark.parametrize("number", range(3, 10))
+def test_lesson_and_task_call_no_method_that_only_our_solution_names(number):
+    """Chapter 2 suggests names, where the reader writes their first method for other servers."""
+    ours = set(re.findall(r"def (\w+)", "\n".join(solution_of(number)))) - PRESCRIBED_METHODS
+    text = main_text(number) + (ROOT / f"chapters/mydb/mydb-{number}.toml").read_text(encoding="utf-8")
+    assert ours.intersection(re.findall(r"(?:self\.|def |`(?=\w+`))(\w+)", text)) == set()
 
 
 @pytest.mark.parametrize("number", [number for number in range(1, 10) if number not in NOT_FROM_OUR_SOLUTION])

@@ -344,8 +344,8 @@ def test_a_stage_opens_without_the_book_and_tab_puts_the_lesson_next_to_it() -> 
 def test_search_opens_folds_and_a_term_explains_itself_in_ascii() -> None:
     async def search(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "Friday")
-        await pilot.press("slash", *"voldemort", "enter")
-        await shows(pilot, app, "(Voldemort)", "voldemort: 1 of 1")
+        await pilot.press("slash", *"prove", "enter")
+        await shows(pilot, app, "prove that a read quorum", "prove: 1 of ")
         await pilot.press("slash", *"zebra", "enter")
         await shows(pilot, app, "This page has no 'zebra'.")
         await pilot.press("escape")
