@@ -39,7 +39,7 @@ from kvlab.course.runner.child_process import check_piece, usable_cores
 from kvlab.course.runner.result_cache import Caching
 from kvlab.course.workspace import Workspace
 from kvlab.course.workspace_zip import unpack
-from kvlab.design.examples import DAYS, EXAMPLES, UNFINISHED, day_text, example
+from kvlab.design.examples import CHAPTERS, DAYS, EXAMPLES, UNFINISHED, day_text, example
 from kvlab.errors import UserError, listed
 from kvlab.lab.progress.reader_progress import Reader
 from kvlab.text.wrapping import rewrapped, short_path, width, with_command
@@ -268,13 +268,18 @@ def solution_command(chapter: str, give_up: bool) -> None:
     click.echo(text, nl=False)
 
 
+_DESIGNS = (*EXAMPLES, *CHAPTERS)
+_NEXT_DAY = {"dictionary": DAYS[0], **dict(zip(UNFINISHED, DAYS, strict=True))}
+"""The designs that come with the bad days, each with the first day that it fails."""
+
+
 @click.command("new")
 @click.argument("file", type=click.Path(path_type=Path))
 @click.option(
-    "--from", "name", type=click.Choice([*EXAMPLES, *UNFINISHED, *OURS, *CASES]), default=EXAMPLES[0],
+    "--from", "name", type=click.Choice([*_DESIGNS, *_NEXT_DAY, *OURS, *CASES]), default=EXAMPLES[0],
     metavar="NAME",
-    help=f"Start from a design ({', '.join(EXAMPLES)}), a partial Dynamo design ({UNFINISHED[0]} to "
-    f"{UNFINISHED[-1]}), a project ({', '.join(OURS)}), or a case, such as {CASES[0]}.  "
+    help=f"Start from a design ({', '.join(EXAMPLES)}, dictionary), our database after a chapter "
+    f"({CHAPTERS[0]} to {CHAPTERS[-1]}), a project ({', '.join(OURS)}), or a case, such as {CASES[0]}.  "
     f"[default: {EXAMPLES[0]}]",
 )  # fmt: skip
 def new_command(file: Path, name: str) -> None:
@@ -282,12 +287,12 @@ def new_command(file: Path, name: str) -> None:
 
     To run it, give the file instead of a stage number: `kvlab lab mine.py`, `kvlab fuzz mine.py`.
 
-    If you start from dynamo_0 to dynamo_6, you also get a folder of test scenarios. For mine.py, that folder
-    is mine-days.
+    If you start from dictionary, you also get seven test scenarios that lead from it to Dynamo. For mine.py,
+    they are in the folder mine-days.
 
     For teachers: to write a new project, copy one of ours, as in `kvlab new huge.toml --from too-big`.
     """
-    source = example(name) if name in (*EXAMPLES, *UNFINISHED) else find(name).path
+    source = example(name) if name in (*_DESIGNS, *_NEXT_DAY) else find(name).path
     if file.suffix != source.suffix:
         raise UserError(
             f"{file} wasn't written. The name of a design ends with .py, such as mine.py. That of a project "
@@ -297,13 +302,13 @@ def new_command(file: Path, name: str) -> None:
         raise UserError(
             "Python would import kvlab.py in place of kvlab. Choose another name, such as mine.py"
         )
-    if name in UNFINISHED:
+    if name in _NEXT_DAY:
         _begin_to_grow(file, name)
         return
     files = copied(source, find(name).named_files, file) if name in CASES else {file: source.read_bytes()}
     _write_new(files)
     typed, wrote = shlex.quote(str(file)), listed(map(str, files))
-    if name not in EXAMPLES:
+    if name not in _DESIGNS:
         say(f"Wrote {wrote}. Change it. In a workspace, `kvlab reset {typed}` writes its letter and starter.")
     else:
         say(f"Wrote {file}. Watch it with `kvlab lab {typed}`, and break it with `kvlab fuzz {typed}`.")
@@ -317,7 +322,7 @@ def _begin_to_grow(file: Path, step: str) -> None:
     _write_new({file: example(step).read_bytes()})
     folder.mkdir()
     _write_new({folder / f"{day}.scenario": day_text(day, f"../{file.name}").encode() for day in DAYS})
-    following = shlex.quote(str(folder / f"{DAYS[UNFINISHED.index(step)]}.scenario"))
+    following = shlex.quote(str(folder / f"{_NEXT_DAY[step]}.scenario"))
     say(f"Wrote {file}, and {len(DAYS)} bad days into {folder}. The next one:")
     click.echo(f"  kvlab run {following} --world sim")
 

@@ -10,6 +10,7 @@ from types import ModuleType
 
 from msgspec.structs import replace
 
+from kvlab.design.examples import renamed_example
 from kvlab.errors import UserError
 from kvlab.promises import DENIED, Fault, Promised
 from kvlab.stage import Stage
@@ -26,9 +27,11 @@ def declared(stage: int | str | Path | Stage) -> int | Stage:
     if isinstance(stage, int | Stage):
         return stage
     path = Path(stage).expanduser().absolute()
-    if (state := file_state(path)) is None:
-        raise UserError(f"there is no file {stage}. A stage is a number from 1 to 10, or a file: mine.py")
-    return _declared(path, state)
+    if (state := file_state(path)) is not None:
+        return _declared(path, state)
+    if ours := renamed_example(path):  # it keeps its old name, because a data folder knows it by that
+        return replace(_declared(ours, file_state(ours)), name=path.name)
+    raise UserError(f"there is no file {stage}. A stage is a number from 1 to 10, or a file: mine.py")
 
 
 @lru_cache(maxsize=4)

@@ -37,7 +37,7 @@ def solution_of(number):
 @each_chapter
 def test_main_text_has_no_code_of_our_database(number):
     included = re.findall(r'--8<-- "([^":]+\.py)', main_text(number))
-    assert set(included) <= {"docs/designs/dynamo_empty.py", "chapters/01_hashmap/write_cost.py"}
+    assert set(included) <= {"docs/designs/chapter_0.py", "chapters/01_hashmap/write_cost.py"}
     assert re.findall(r"```pycon|(?:from|import) kvlab\.\w+", main_text(number)) == []
 
 

@@ -12,7 +12,7 @@ import pytest
 import kvlab
 from kvlab.design.examples import AFTER_CHAPTER, example
 
-STARTER = example("dynamo_empty").read_text(encoding="utf-8")
+STARTER = example("chapter_0").read_text(encoding="utf-8")
 
 
 @pytest.fixture

@@ -7,6 +7,7 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli import main
+from kvlab.course.mydb.solutions import solution_text
 from kvlab.design.examples import AFTER_CHAPTER, DAYS, STEPS, example
 from kvlab.design.loader import WARNINGS, declared
 from kvlab.fuzz.search import hurried, search
@@ -78,10 +79,17 @@ def test_new_writes_a_step_and_days_that_run_that_file(tmp_path, monkeypatch):
     assert "Step by step:" in whole.output
 
 
+def test_new_writes_our_file_of_a_chapter_and_nothing_else(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    assert "kvlab lab mine.py" in kvlab("new", "mine.py", "--from", "chapter_5").output
+    assert [path.name for path in Path().iterdir()] == ["mine.py"]
+    assert Path("mine.py").read_text(encoding="utf-8") == solution_text(5)
+
+
 @pytest.mark.parametrize("there", ["mine.py", "mine-days"])
 def test_new_writes_nothing_if_the_file_or_its_days_are_there(there, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     Path(there).touch()
-    done = kvlab("new", "mine.py", "--from", "dynamo_0")
+    done = kvlab("new", "mine.py", "--from", "dictionary")
     assert (done.exit_code, f"{there} exists already" in done.output) == (2, True)
     assert [path.name for path in Path().iterdir()] == [there]

@@ -41,7 +41,9 @@ def test_page_keeps_its_promises_on_five_servers(seed):
 
 
 def test_customers_of_the_search_read_before_they_write_and_some_have_seen_nothing():
-    lines = [at.command for run in islice(runs_of(example("dynamo_4"), [2]), 3) for at in run.plan.operations]
+    lines = [
+        at.command for run in islice(runs_of(example("chapter_6"), [2]), 3) for at in run.plan.operations
+    ]
     puts = [(before, line) for before, line in pairwise(lines) if isinstance(line, Put)]
     after_a_read = [put for before, put in puts if before == Get(put.key, put.via, before.name)]
     assert len(after_a_read) > len(puts) / 4
@@ -76,7 +78,7 @@ def test_write_goes_on_to_other_servers_when_two_cables_are_cut():
         assert cluster.put("cart:42", "milk", via=via).ok
 
 
-@pytest.mark.parametrize(("name", "kept"), [("dynamo_7", []), ("dynamo", ["eggs"])])
+@pytest.mark.parametrize(("name", "kept"), [("chapter_9", []), ("dynamo", ["eggs"])])
 def test_write_through_a_new_disk_stays_on_the_page_but_not_after_chapter_9(name, kept):
     with kvlab.Cluster(example(name), nodes=5) as cluster:
         assert cluster.put("cart:42", "milk", via="n1", client="ann").ok

@@ -42,6 +42,11 @@ def test_a_merged_picture_is_at_both_of_its_old_addresses(site, name):
     assert (site / name).read_bytes() == (site / "assets/images" / name).read_bytes() == today
 
 
+@pytest.mark.parametrize(("old", "new"), [("dynamo_0", "dictionary"), ("dynamo_7", "chapter_9")])
+def test_a_design_is_still_at_its_old_address(site, old, new):
+    assert (site / f"designs/{old}.py").read_bytes() == (ROOT / f"docs/designs/{new}.py").read_bytes()
+
+
 def test_the_built_site_has_all_old_addresses(site):
     assert sorted(set(promised("addresses")) - set(addresses(site))) == []
 

@@ -159,22 +159,22 @@ def test_bad_day_is_drawn_as_a_failure_before_its_idea_and_passes_with_it(number
 
 
 def test_bad_day_marks_the_line_of_a_crash_and_shows_prints():
-    found = day(1, "dynamo_0", "self.store[key] = value", "print(key); 1 / 0")["run"]
+    found = day(1, "dictionary", "self.store[key] = value", "print(key); 1 / 0")["run"]
     assert (found["error_line"], "ZeroDivisionError" in found["headline"]) == (11, True)
     assert [line["text"] for line in found["printed"]["lines"]] == ["cart:42"]
 
 
 def test_bad_day_that_passes_shows_prints():
-    found = day(1, "dynamo_1", "self.store[key] = value", "print('kept'); self.store[key] = value")
+    found = day(1, "chapter_3", "self.store[key] = value", "print('kept'); self.store[key] = value")
     assert {line["text"] for line in found["printed"]["lines"]} == {"kept"}
 
 
 def test_bad_day_says_what_it_needs_of_the_design():
-    assert "@kvlab.replicas" in day(2, "dynamo_0")["run"]["headline"]
+    assert "@kvlab.replicas" in day(2, "dictionary")["run"]["headline"]
 
 
 @pytest.mark.parametrize(
-    ("design", "items", "status"), [("dynamo_0", "", "✕ empty"), ("one_server", "milk", "✓ just read")]
+    ("design", "items", "status"), [("dictionary", "", "✕ empty"), ("one_server", "milk", "✓ just read")]
 )
 def test_bens_phone_begins_with_what_his_own_server_has_answered(design, items, status):
     ann, ben = shop(example(design).read_text(encoding="utf-8"))["scenes"][0]["frames"][-1]["phones"].values()

@@ -12,7 +12,7 @@ from kvlab.web.publish.lazy_search import defer_search
 from kvlab.web.publish.licenses import write_page
 from kvlab.web.publish.offline import list_files, size_of_copy
 from kvlab.web.publish.preload import preload
-from kvlab.web.publish.redirects import keep_pages, keep_pictures, keep_wheels
+from kvlab.web.publish.redirects import keep_designs, keep_pages, keep_pictures, keep_wheels
 from kvlab.web.publish.search_index import improve_search
 
 
@@ -27,6 +27,7 @@ def main(site: Path) -> None:
         click.echo("This theme's search is left as it is, so each page may download its index.")
     keep_pages(site)
     keep_pictures(site)
+    keep_designs(site)
     keep_wheels(site)
     write_completions(site)
     click.echo(f"The database for the site's pages: {pack(site) / 1e6:.1f} MB to download.")

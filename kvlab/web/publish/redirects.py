@@ -1,4 +1,4 @@
-"""Keep the addresses of earlier releases working: their pages, anchors, pictures and wheels.
+"""Keep the addresses of earlier releases working: their pages, anchors, pictures, designs and wheels.
 
 docs/moved.toml says where each one leads today.
 """
@@ -16,6 +16,7 @@ from pathlib import Path
 import click
 
 from kvlab import __version__
+from kvlab.design.examples import OLD_NAMES, example
 from kvlab.grade.autograder import pack_wheel
 
 MOVED = Path(__file__).parents[3] / "docs" / "moved.toml"
@@ -90,6 +91,12 @@ def keep_pictures(site: Path) -> None:
         shutil.copyfile(site / IMAGES / new, site / IMAGES / old)
     for name in OLD_PICTURES:
         shutil.copyfile(site / IMAGES / name, site / name)
+
+
+def keep_designs(site: Path) -> None:
+    """Copy each renamed design to its old address. The workbench also fetches it there."""
+    for name in OLD_NAMES:
+        shutil.copyfile(example(name), site / "designs" / f"{name}.py")
 
 
 def keep_wheels(site: Path) -> None:

@@ -131,8 +131,8 @@ def test_each_print_is_shown_once_and_a_warning_is_a_note():
 @pytest.mark.parametrize(
     ("text", "chapter", "servers"),
     [
-        (example("dynamo_0").read_text(encoding="utf-8"), None, 3),
-        (example("dynamo_2").read_text(encoding="utf-8"), None, 5),
+        (example("dictionary").read_text(encoding="utf-8"), None, 3),
+        (example("chapter_4").read_text(encoding="utf-8"), None, 5),
         (task(1).solution_file.read_text(encoding="utf-8"), "mydb-1", 1),
     ],
     ids=["plain", "names its replicas", "a chapter"],
