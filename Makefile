@@ -113,7 +113,7 @@ generated-formats: $(READY)
 	$(RUN) tests.released.freeze formats
 
 generated-golden: $(READY) generated-symptoms
-	GOLDEN=write $(RUN) pytest -q $$(grep -rl --include='test_*.py' -e '"GOLDEN"' -e assert_pinned tests)
+	$(RUN) pytest -q -m golden --update-golden $(ARGS)
 
 generated-movie: $(READY)
 	$(RUN) kvlab.lab.readme_animation docs/assets/images/lab.svg

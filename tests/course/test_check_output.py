@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import importlib
 import json
-import os
 import re
 import xml.etree.ElementTree as ET
 from pathlib import Path
@@ -45,14 +44,6 @@ def text_of(verdict: PieceVerdict) -> str:
     )  # the signal may hit either
 
 
-def is_golden(name: str, text: str) -> bool:
-    """Compare a text with its file. After an intended change, run this file with GOLDEN=write."""
-    path = GOLDEN / f"{name}.txt"
-    if os.environ.get("GOLDEN") == "write":
-        path.write_text(text, encoding="utf-8")
-    return path.read_text(encoding="utf-8") == text
-
-
 @pytest.mark.processes
 def test_missing_file_is_reported(tmp_path: Path) -> None:
     with pytest.raises(PieceGone, match="Put it back"):
@@ -89,10 +80,10 @@ CASES = {
 
 @pytest.mark.processes
 @pytest.mark.parametrize("name", CASES)
-def test_failure_is_printed_like_the_golden_text(name: str, tmp_path: Path) -> None:
+def test_failure_is_printed_like_the_golden_text(name: str, tmp_path: Path, golden) -> None:
     chapter, old, new = CASES[name]
     verdict = check_piece(chapter, piece(tmp_path, old, new, chapter), whole=False, tick_s=0.05)
-    assert is_golden(name, text_of(verdict))
+    golden(GOLDEN / f"{name}.txt", text_of(verdict))
 
 
 PEEK = "        return None if item is None or expired(item, now_ms) else item\n"

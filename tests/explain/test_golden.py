@@ -1,6 +1,5 @@
-"""Whole stories, as a reader sees them. After an intended change, run this file with GOLDEN=write."""
+"""Whole stories, as a reader sees them."""
 
-import os
 from pathlib import Path
 
 import pytest
@@ -13,13 +12,11 @@ from tests.explain.small import explain
 
 @pytest.mark.long
 @pytest.mark.parametrize("case", CASES)
-def test_small_run_gets_its_story_and_that_is_true(case, scenario_of):
+def test_small_run_gets_its_story_and_that_is_true(case, scenario_of, golden):
     methods, lines = CASES[case]
     scenario = scenario_of(methods, lines, cluster="chance=named" if "lose keep of" in lines else "")
     found = explain(scenario)
     text = "\n".join([found.headline, *(row.text for row in event_rows(found.events, 80)), ""])
     path = Path(__file__).parent / "golden" / (case.replace("'", "").replace(" ", "_") + ".txt")
-    if os.environ.get("GOLDEN") == "write":
-        path.write_text(text, encoding="utf-8")
-    assert text == path.read_text(encoding="utf-8")
+    golden(path, text)
     assert falsehoods(scenario, found) == []

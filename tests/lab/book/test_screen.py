@@ -1,8 +1,7 @@
-"""The book in the lab's window. After an intended change of a picture: GOLDEN=write pytest ..."""
+"""The book in the lab's window."""
 
 from __future__ import annotations
 
-import os
 import sys
 from collections.abc import Awaitable, Callable
 from contextlib import nullcontext
@@ -66,11 +65,12 @@ async def go_to(pilot: Pilot[None], app: LabApp, section: str) -> None:
     await shows(pilot, app, "Esc chapters")
 
 
-def looks_like(name: str, app: LabApp) -> None:
-    drawn = "".join(f"{row.rstrip()}\n" for row in text(app).splitlines())
-    if os.environ.get("GOLDEN") == "write":
-        (GOLDEN / f"{name}.txt").write_text(drawn, encoding="utf-8")
-    assert drawn == (GOLDEN / f"{name}.txt").read_text(encoding="utf-8")
+@pytest.fixture
+def looks_like(golden):
+    def compare(name: str, app: LabApp) -> None:
+        golden(GOLDEN / f"{name}.txt", "".join(f"{row.rstrip()}\n" for row in text(app).splitlines()))
+
+    return compare
 
 
 def styled(app: LabApp, style: str) -> str:
@@ -295,7 +295,7 @@ def test_a_narrow_page_shows_fewer_keys_or_two_rows_of_them(size, columns, foote
     book(look, 1, size=size)
 
 
-def test_tab_goes_round_escape_leads_back_and_the_book_opens_where_you_left_it() -> None:
+def test_tab_goes_round_escape_leads_back_and_the_book_opens_where_you_left_it(looks_like) -> None:
     async def read(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "Begin with bad day 1")
         looks_like("book_chapters", app)
@@ -358,7 +358,7 @@ def test_search_opens_folds_and_a_term_explains_itself_in_ascii() -> None:
     book(search, 5, theme=Theme(color=False, ascii=True))
 
 
-def test_a_guess_is_acted_out_and_counts_and_your_cluster_stays() -> None:
+def test_a_guess_is_acted_out_and_counts_and_your_cluster_stays(looks_like) -> None:
     async def guess(pilot: Pilot[None], app: LabApp) -> None:
         await go_to(pilot, app, "Make a guess")
         own = app.driver

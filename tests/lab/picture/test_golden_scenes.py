@@ -1,8 +1,7 @@
-"""One picture per scene. After an intended change: make generated-golden"""
+"""One picture per scene."""
 
 from __future__ import annotations
 
-import os
 from pathlib import Path
 
 import pytest
@@ -15,10 +14,8 @@ GOLDEN = Path(__file__).parents[1] / "golden"
 
 
 @pytest.mark.parametrize("scene", SCENES)
-def test_a_scene_looks_like_its_golden_picture(scene: str) -> None:
+def test_a_scene_looks_like_its_golden_picture(scene: str, golden) -> None:
     drawn = "\n".join(compose(SCENES[scene], (120, 40), Theme()).text()) + "\n"
     tab = SCENES[scene].tab
-    golden = GOLDEN / (f"{scene}.txt" if scene.startswith((tab, "demo", "help")) else f"{tab}-{scene}.txt")
-    if os.environ.get("GOLDEN") == "write":
-        golden.write_text(drawn, encoding="utf-8")
-    assert drawn == golden.read_text(encoding="utf-8")
+    name = scene if scene.startswith((tab, "demo", "help")) else f"{tab}-{scene}"
+    golden(GOLDEN / f"{name}.txt", drawn)

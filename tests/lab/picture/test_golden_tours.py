@@ -1,6 +1,5 @@
-"""One picture of each stage's tour, at 80x24. After an intended change, run this file with GOLDEN=write."""
+"""One picture of each stage's tour, at 80x24."""
 
-import os
 from pathlib import Path
 
 import pytest
@@ -22,15 +21,12 @@ PRESSES = {1: 4, 2: 6, 3: 3, 4: 5, 5: 4, 6: 2, 7: 2, 8: 2, 9: 6, 10: 6}
 
 @pytest.mark.long
 @pytest.mark.parametrize("stage", PRESSES)
-def test_a_stage_looks_like_its_golden_picture(stage):
+def test_a_stage_looks_like_its_golden_picture(stage, golden):
     with Reader(stage) as reader:
         for _ in range(1 + PRESSES[stage]):  # the first write needs no Enter
             reader.enter()
         drawn = "\n".join(painted(scene_of(reader.film)).text()) + "\n"
-    golden = GOLDEN / f"stage-{stage}.txt"
-    if os.environ.get("GOLDEN") == "write":
-        golden.write_text(drawn, encoding="utf-8")
-    assert drawn == golden.read_text(encoding="utf-8")
+    golden(GOLDEN / f"stage-{stage}.txt", drawn)
 
 
 @pytest.mark.parametrize("number", range(2, 11))

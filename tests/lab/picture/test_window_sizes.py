@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from itertools import product
-from pathlib import Path
 from typing import Literal
 
 import msgspec
@@ -51,7 +50,6 @@ from tests.lab.sample_events import (
 )
 from tests.lab.scenes import SCENES, picture_of
 
-GOLDEN = Path(__file__).parents[1] / "golden"
 SIZES = ((80, 24), (120, 40), (200, 60))
 
 
