@@ -1,0 +1,34 @@
+""".gitattributes marks each file that `make generated` writes whole, and no other."""
+
+from pathlib import Path
+
+from kvlab.web.figures import FIGURES
+from kvlab.web.publish.predictions import ASKED
+from kvlab.web.publish.reference import DOCS, PAGES
+from kvlab.web.publish.stills import GUESSES, RECORDINGS
+
+ROOT = Path(__file__).parents[2]
+WITHOUT_A_LIST = (
+    "chapters/*/*/symptoms.toml",
+    "docs/assets/images/lab*.svg",
+    "tests/*/golden/*.txt",
+    "tests/released/stored/*",
+)
+"""The files of the generators that have no list of them."""
+
+
+def matching(patterns):
+    return {path.resolve() for pattern in patterns for path in ROOT.glob(pattern)}
+
+
+def test_marked_files_are_the_generated_ones():
+    generated = {(DOCS / name).resolve() for name in PAGES} | matching(WITHOUT_A_LIST)
+    generated |= {(RECORDINGS / f"{name}.json").resolve() for name in FIGURES}
+    generated |= {(GUESSES / f"{chapter}.json").resolve() for chapter in ASKED}
+    pictures = matching(["chapters/*/*.svg", "docs/assets/images/*.svg"])
+    generated |= {path for path in pictures if path.stem in FIGURES}
+    lines = (ROOT / ".gitattributes").read_text(encoding="utf-8").splitlines()
+    marked = matching(
+        line.split()[0].removeprefix("/") for line in lines if line.endswith(" linguist-generated")
+    )
+    assert marked == generated
