@@ -1,7 +1,9 @@
-"""What the README says of the course is true."""
+"""What the READMEs that aren't generated say is true, and their links lead somewhere."""
 
 import re
 from pathlib import Path
+
+import pytest
 
 from kvlab.course.chapters import chapters
 from kvlab.course.curriculum import STEPS
@@ -21,9 +23,30 @@ def test_steps_are_those_of_the_path():
     assert re.findall(r"(?m)^\d\. \*\*(\w+)\.\*\*", README) == list(STEPS)
 
 
-def test_last_table_links_each_page_of_the_manual():
-    in_the_menu = set(
-        re.findall(r"(?m)^ +- ([\w-]+\.md)$", (ROOT / "mkdocs.yml").read_text(encoding="utf-8"))
-    )
-    linked = set(re.findall(r"\(docs/(.+?)\)", README.partition("## The manual")[2]))
-    assert in_the_menu - linked == {"manual.md"}
+def test_each_part_of_the_manual_is_linked():
+    parts = re.findall(r"(?m)^## (.+)", (ROOT / "docs/manual.md").read_text(encoding="utf-8"))
+    linked = re.findall(r"\(docs/manual\.md#(.+?)\)", README)
+    assert set(linked) == {part.lower().replace(" ", "-") for part in parts}
+
+
+@pytest.mark.parametrize(
+    "name", ["README.md", "CONTRIBUTING.md", "docs/designs/README.md", "kvlab/stages/README.md"]
+)
+def test_each_link_leads_to_a_file(name):
+    page = ROOT / name
+    links = re.findall(r"\]\(([^)#]+)", page.read_text(encoding="utf-8"))
+    assert [link for link in links if not (page.parent / link).exists()] == []
+
+
+@pytest.mark.parametrize("files", ["docs/designs/*.py", "kvlab/stages/[a-z]*.py"])
+def test_readme_of_a_folder_links_each_file(files):
+    text = (ROOT / files).with_name("README.md").read_text(encoding="utf-8")
+    assert [path.name for path in ROOT.glob(files) if f"]({path.name})" not in text] == []
+
+
+def test_figures_are_those_of_the_page_that_it_cites():
+    page = (ROOT / "docs/fuzzing.md").read_text(encoding="utf-8")
+    found, planted = re.search(r"finds (\d+) of (\d+) planted", README).groups()
+    assert f"| no | {planted} | {found} |" in page
+    shown, bugs = re.search(r"faulty line for (\d+) of the (\d+)", README).groups()
+    assert re.search(rf"{bugs} bugs.*faulty line for {shown} ", page)

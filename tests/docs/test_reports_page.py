@@ -1,6 +1,5 @@
 """The README and the page on reports show what kvlab really prints."""
 
-import os
 import re
 from pathlib import Path
 
@@ -15,26 +14,23 @@ from tests.mydb.edits import edited
 pytestmark = pytest.mark.long
 
 ROOT = Path(__file__).parents[2]
-SLIPS = {
-    "README.md": ("max(self.disk.get(key, NEVER), version)", "version"),
-    "docs/reports.md": ("max(answers.values())", "min(answers.values())"),
-}
 PRINT = {
     "        _, value = newest\n": '        print("answers from", *answers)\n        _, value = newest\n'
 }
-EXAMPLE = re.compile(r"(?s)(?<=\$ kvlab check mydb-5\n).*?(?=\n+Step through)")
+SLIPS = {
+    "README.md": (4, {", need=N": ""}, "await self.each("),
+    "docs/reports.md": (5, {"max(answers.values())": "min(answers.values())"} | PRINT, "newest = min("),
+}
+"""For each page: the chapter, the edits of our file, and how the faulty line begins."""
 
 
 @pytest.mark.parametrize("name", SLIPS)
-def test_the_example_is_a_real_report(name, tmp_path):
-    right, wrong = SLIPS[name]
-    piece = edited(5, {right: wrong} | (PRINT if name == "docs/reports.md" else {}), tmp_path)
-    verdict = Grading(mydb(5), piece, whole=False, fenced=False, earlier=task(5).starter_text).verdict()
-    report = "\n".join(line for line, _ in verdict_lines(verdict, "kvlab check mydb-5", columns=80))
-    page = ROOT / name
-    if os.environ.get("GOLDEN") == "write":
-        page.write_text(EXAMPLE.sub(lambda _: report, page.read_text(encoding="utf-8")), encoding="utf-8")
-    text = page.read_text(encoding="utf-8")
-    assert EXAMPLE.findall(text) == [report], "run `make generated-golden`"
-    (number,) = re.findall(rf"(?m)^ +(\d+)  \S+ = {re.escape(wrong)}  ->", report)
-    assert f"line {number}" in text.partition("$ kvlab check mydb-5")[0]
+def test_the_example_is_a_real_report(name, tmp_path, golden):
+    chapter, edits, faulty = SLIPS[name]
+    piece, earlier = edited(chapter, edits, tmp_path), task(chapter).starter_text
+    verdict = Grading(mydb(chapter), piece, whole=False, fenced=False, earlier=earlier).verdict()
+    command, page = f"kvlab check mydb-{chapter}", ROOT / name
+    report = "\n".join(line for line, _ in verdict_lines(verdict, command, columns=80))
+    golden(page, report, part=rf"(?s)(?<=\$ {command}\n).*?(?=\n+Step through)")
+    (number,) = re.findall(rf"(?m)^ +(\d+)  {re.escape(faulty)}", report)
+    assert f"line {number}" in page.read_text(encoding="utf-8").partition(f"$ {command}")[0]

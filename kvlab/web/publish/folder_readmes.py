@@ -73,6 +73,8 @@ def chapter_readme(of: Chapter) -> Iterator[str]:
     if of.bad_day:
         yield f"> {of.bad_day}"
     yield _table(("step", "what you do", "type"), *(_step_row(of, step) for step in steps))
+    if (further := here / "further.md").exists():
+        yield f"**To go further**, read {_link('the optional second half', further, here)} of the lesson."
     has_mydb = of.number <= len(MYDB)
     if has_mydb:
         step = task(of.number)
