@@ -1,4 +1,4 @@
-"""Controls: what each key, click and typed line does, and the view that follows from it.
+"""Controls: what each key, click and typed line does.
 
 They know nothing of Textual. The window adds the actions that only it can do, such as quit, and a demo adds
 its own keys.
@@ -6,85 +6,43 @@ its own keys.
 
 from __future__ import annotations
 
-import asyncio
-from collections.abc import Callable, Coroutine, Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
-from typing import Any, TypeAlias
-
-from msgspec.structs import replace
 
 from kvlab.config import ClusterConfig
 from kvlab.course.progress import user_state
-from kvlab.facts.stale_replicas import all_keys
 from kvlab.lab import actions
 from kvlab.lab.actions import Action, load_line, load_rate
-from kvlab.lab.captions.scene_caption import sentence
-from kvlab.lab.choose_caption import caption_of
 from kvlab.lab.cluster_lifecycle import Runner
 from kvlab.lab.defaults import default_config
 from kvlab.lab.dialogs import Dialog, OpenDialog
-from kvlab.lab.drawing.canvas import Canvas, Size
-from kvlab.lab.drawing.server_clicks import click_on, clicked_server
+from kvlab.lab.drawing.server_clicks import clicked_server
 from kvlab.lab.drawing.theme import Theme
-from kvlab.lab.drivers.base import Driver
-from kvlab.lab.drivers.customers import Customers
 from kvlab.lab.key_handlers.customers import CustomerKeys
 from kvlab.lab.key_handlers.playback import PlaybackKeys
-from kvlab.lab.picture.scene import Scene, scene_of
-from kvlab.lab.prompts import NumberPrompt, SidesPrompt, TextPrompt
-from kvlab.lab.screen import help_pages, panels
-from kvlab.lab.screen.compose import compose, page_size, with_caption
+from kvlab.lab.prompts import NumberPrompt, SidesPrompt
+from kvlab.lab.screen import help_pages
+from kvlab.lab.screen.compose import page_size
 from kvlab.lab.screen.recent_notices import full_text
-from kvlab.lab.selection import Selection
-from kvlab.lab.tabs.build_view import view_of
-from kvlab.lab.tabs.message_rows import in_flight
-from kvlab.lab.tabs.source_reader import SourceReader
-from kvlab.lab.tabs.view_model import Caption, Tab, View
-from kvlab.lab.tour_runner import TourRunner
+from kvlab.lab.screen_state import Begin, ScreenState
 from kvlab.lab.tours.tour import check_command, next_tour
 from kvlab.lab.typed_commands import explained, failure_of
-from kvlab.messages import NodeId
 from kvlab.script.help import Page, help_on
 from kvlab.script.load_generator import KEYS
-from kvlab.trace.cluster_state import Model
-from kvlab.trace.tally import Tally
 
-Begin: TypeAlias = Callable[[Coroutine[Any, Any, None]], "asyncio.Task[None]"]
-"""Does work in the background."""
-
-LOAD_RATE = 200
 LOAD_QUESTION = f"A load overwrites key:1 to key:{KEYS} in --data-dir. Start it? (y/n)"
 
 
-class Controls:
-    """The state of the lab's screen.
+class Controls(ScreenState):
+    """Turns input into actions, and runs them.
 
     An action is the name of a handler, maybe with an argument (`jump 3`), or `!` and lines for the cluster.
     """
 
     def __init__(self, runner: Runner, theme: Theme, begin: Begin) -> None:
-        self.runner, self.theme, self.begin = runner, theme, begin
-        self.touring = TourRunner(runner)
-        self.size: Size = (0, 0)
-        self.tab: Tab = "cluster"
-        self.pointed = ""  # what a click would do at the place of the mouse
-        self.dialog: OpenDialog | None = None  # its result is an action
-        self.selection = Selection()
+        super().__init__(runner, theme, begin)
         self.keys: list[Action] = list(actions.ACTIONS)  # the first one that fits a key counts
         self.window_keys = ""  # the characters that the window around the lab takes
-        self.view_filters: list[Callable[[View], View]] = []  # others' last word on each view
-        self.compose: Callable[[View, Size, Theme, Scene], Canvas] = compose  # a demo has its own
-        self.wants_panels: Callable[[], bool] = lambda: True  # in a large window, until you press L
-        self._other_choice: Model | None = None
-        self._lines_before = 0  # of this cluster
-        self._confirm: tuple[str, Callable[[], object]] | None = None  # a question, and what y does
-        self._help = 0
-        self._heartbeats = self._covered = False
-        self._load_rate = LOAD_RATE
-        self._page: Callable[[View], Page] | None = None  # made again for each picture
-        self._tab_before: Tab = "cluster"
-        self._config, self._model = self.driver.config, self.driver.timeline.newest
-        self._code = SourceReader(self._config, begin, self._redraw)
         self.handlers: dict[str, Callable[..., object]] = {
             "go_on": self._go_on,
             "skip_film": runner.player.skip,
@@ -107,22 +65,9 @@ class Controls:
             "event_before": lambda: self.selection.move_event(self.view(), -1),
             "event_after": lambda: self.selection.move_event(self.view(), 1),
         }
-        self._customer_keys, self._playback_keys = (
-            CustomerKeys(runner, self.view, self._ask),
-            PlaybackKeys(runner),
-        )
-        self.handlers |= self._customer_keys.handlers | self._playback_keys.handlers
-
-    @property
-    def customers(self) -> Customers:
-        return self._customer_keys.customers
-
-    @property
-    def driver(self) -> Driver:
-        return self.runner.driver
-
-    def say(self, notice: str) -> None:
-        self.runner.say(notice)
+        self._playback_keys = PlaybackKeys(runner)
+        customer_keys = CustomerKeys(runner, lambda: self.customers, self.view, self._ask)
+        self.handlers |= customer_keys.handlers | self._playback_keys.handlers
 
     async def start(self, *, first_put: bool = True) -> None:
         """Start the cluster, and begin its tour, so there's something to watch."""
@@ -138,118 +83,7 @@ class Controls:
             self.touring.start_over()
             await self.touring.take()
 
-    # -- what is on the screen -----------------------------------------------------------------------
-
-    @property
-    def counts_time(self) -> bool:
-        """Whether the open tab has a time that grows without any event: of a request, or of a load."""
-        op, driver = self.runner.player.film.op, self.driver
-        return not driver.paused and ((op is not None and not op.outcome) or self.tab in ("load", "messages"))
-
-    def draw(self) -> Canvas:
-        """Draw the lab in `size`."""
-        self.runner.dirty = False
-        view, film = self.view(captioned=True), self.runner.player.on_screen
-        customers = None if view.moment.in_past or view.replaying else view.customers
-        if not view.has_panels:
-            return self.compose(view, self.size, self.theme, scene_of(film, customers))
-        self._code.follow(self._model)
-        four = panels.panels_of(view, film, customers)
-        return compose(view, self.size, self.theme, four.servers, partial(with_caption, four=four))
-
-    @property
-    def has_panels(self) -> bool:
-        return self.tab == "cluster" and panels.has_room(self.size) and self.wants_panels()
-
-    def _notice_other_cluster(self) -> None:
-        """Another cluster has other operations, and maybe other code."""
-        before, config = self._model, self.driver.config
-        self._model = self.driver.timeline.newest
-        if config is self._config:
-            return
-        is_other_choice = config.stage == before.config.stage and config.choice != before.config.choice
-        self._other_choice = before if is_other_choice and not self.driver.fixed else None  # not in a demo
-        self._config, self.selection = config, Selection()
-        self._code = SourceReader(config, self.begin, self._redraw)
-        self._lines_before = self.runner.lines_begun
-        if self.tab == "code":
-            self._code.refresh()
-
-    def _redraw(self) -> None:
-        self.runner.dirty = True
-
-    def _tally(self) -> Tally | None:
-        """A tour stays calm: the count appears with your own first line, or with the first bad answer."""
-        tally = (self.runner.player.film.model if self.tab == "cluster" else self.driver.model).tally
-        is_yours = (
-            self.runner.own_line > self._lines_before or self.runner.own_line == self.runner.lines_begun > 0
-        )
-        return tally if is_yours or tally.old or tally.lost or self.has_panels else None
-
-    def view(self, *, captioned: bool = False) -> View:
-        """Return what the screen shows now. Only the whole screen needs the caption."""
-        self._notice_other_cluster()
-        runner, driver, chosen = self.runner, self.driver, self.selection
-        model, film, pictured = driver.model, runner.player.film, self.tab == "cluster"
-        chosen.follow(next(reversed(model.operations), None), driver.timeline.at)
-        view = view_of(model, chosen.op, driver.shown_ms(), film.key if pictured else chosen.key)
-        starting = driver.in_past and all(node.state == "starting" for node in view.nodes)
-        load = driver.loading()
-        prompt = self._confirm[0] if self._confirm else ""
-        can_tour = not (runner.visiting or driver.has_data_dir)
-        view = replace(
-            view,
-            simulated=driver.kind == "sim",
-            has_data_dir=driver.has_data_dir,
-            is_fixed=bool(driver.fixed),
-            replaying=runner.player.replay is not None,
-            ready=runner.ready and not starting,
-            moment=driver.moment(),
-            slow_motion=runner.player.playing,
-            why_not_do=runner.why_not_do(),
-            notice="" if runner.player.playing and runner.notices.is_result else runner.notices.text,
-            notices=tuple(runner.notices.kept),
-            help=self._help,
-            tab=self.tab,
-            has_room_for_panels=panels.has_room(self.size),
-            has_panels=self.has_panels,
-            customers=self.customers,
-            tally=self._tally(),
-            other_choice=self._other_choice,
-            asks_for_text=self.text_prompt is not None,
-            pointed="" if runner.why_not_do() else self._on_a_server(self.pointed),
-            chosen=chosen.event,
-            source=self._code.source,
-            keys=all_keys(model) if self.tab == "data" else (),
-            wire=in_flight(model, view.now_ms, driver.in_flight()) if self.tab == "messages" else (),
-            heartbeats=self._heartbeats,
-            has_next_tour=next_tour(driver.config.number) is not None and can_tour,
-            loading=str(load.load) if load is not None else "",
-            load_left_ms=load.load.ms - (view.now_ms - load.since_ms) if load is not None else 0.0,
-            load_rate=self._load_rate,
-            prompt=self.dialog.question.prompt if self.dialog else prompt,
-        )
-        if self.tab == "messages":
-            chosen.keep_row(view)
-            view = replace(view, picked=chosen.message)
-        if captioned:
-            view = replace(view, caption=caption_of(view, film, self.touring))
-        for changed in self.view_filters:
-            view = changed(view)
-        if captioned and (replay := runner.player.replay) is not None:
-            aside = "space: go on" if replay.paused else "space: stop"
-            view = replace(
-                view, caption=Caption(sentence(replay.film), "End the replay.", "skip_film", aside)
-            )
-        return view if self._page is None else replace(view, page=self._page(view))
-
     # -- keys and clicks -----------------------------------------------------------------------------
-
-    @property
-    def text_prompt(self) -> TextPrompt | None:
-        """The open question, if you must type its answer."""
-        question = self.dialog and self.dialog.question
-        return question if isinstance(question, TextPrompt) else None
 
     def press(self, key: str, character: str = "") -> bool:
         """Do what this key does, named as Textual names it. Returns whether it does anything here."""
@@ -310,21 +144,9 @@ class Controls:
                 if handler not in ("customer", "connect") or not self._is_refused(actions.find(handler)):
                     self.handlers[handler](*arguments)
 
-    def _on_a_server(self, action: str) -> str:
-        """Return what a click on a server's name does now. Any other action stays as it is."""
-        verb, _, name = action.partition(" ")
-        if verb != "server":
-            return action
-        node = self.driver.model.nodes.get(NodeId(name))
-        return "" if node is None else click_on(node.node, node.state)
-
     def _run(self, action: str) -> None:
         self.pointed = ""
         self.begin(self.runner.do_lines(action.removeprefix("!").splitlines(), failure_of))
-
-    def confirm(self, question: str, do: Callable[[], object]) -> None:
-        """Ask this question, and `do` it if the next key is y."""
-        self._confirm, self.runner.dirty = (question, do), True
 
     def ask_before_replacing(self, instead: str, do: Callable[[], object]) -> None:
         """`do` what ends the cluster. If you have done something of your own with it, ask first."""
@@ -391,10 +213,6 @@ class Controls:
                 self.dialog = dialog
             else:
                 self.act(action)
-
-    def close_prompts(self) -> None:
-        """Close all that waits for a key: a question, the help, or a page."""
-        self._help, self._page, self.dialog, self._confirm = 0, None, None, None
 
     def _cancel(self) -> bool:
         """Go back by one: close what is open, or else leave the tab. Returns whether there was anything."""
@@ -480,21 +298,6 @@ class Controls:
         report = await self.touring.check(check, (width - 2, height - 1))
         if report is not None and self.dialog is None and self._confirm is None:
             self._read(report)
-
-    def open_tab(self, tab: Tab) -> None:
-        """Open this tab, and remember the last one for `m`."""
-        self._tab_before = self.tab if self.tab != "operation" else "cluster"
-        self.tab, self.pointed = tab, ""
-        self.cover(self._covered)
-        if tab != "cluster":
-            self.runner.player.skip()
-        if tab == "code":
-            self._code.refresh()
-
-    def cover(self, covered: bool) -> None:
-        """Say whether something else has the whole window. A hidden film doesn't make you wait."""
-        self._covered, self.runner.dirty = covered, True
-        self.runner.player.hidden = covered or self.tab != "cluster"
 
     def _toggle_panels(self) -> None:
         wants_them = not self.has_panels

@@ -15,25 +15,22 @@ from kvlab.messages import NodeId
 class CustomerKeys:
     """A key names no customer, and a click does."""
 
-    def __init__(self, runner: Runner, see: Callable[[], View], ask: Callable[[Dialog], None]) -> None:
-        self._runner, self._see, self._ask = runner, see, ask
-        self._client = runner.driver.client
-        self._customers = Customers(self._client)
+    def __init__(
+        self,
+        runner: Runner,
+        customers: Callable[[], Customers],
+        see: Callable[[], View],
+        ask: Callable[[Dialog], None],
+    ) -> None:
+        self._runner, self._customers, self._see, self._ask = runner, customers, see, ask
         self.handlers: dict[str, Callable[..., object]] = {
             "customer": self._choose,
             "connect": self._connect,
             "opposite": self._separate,
         }
 
-    @property
-    def customers(self) -> Customers:
-        """Those of the cluster on the screen. A fresh cluster begins with Ann."""
-        if (client := self._runner.driver.client) is not self._client:
-            self._client, self._customers = client, Customers(client)
-        return self._customers
-
     def _choose(self, name: str = "") -> None:
-        customers = self.customers
+        customers = self._customers()
         if name == customers.active and customers.are_chosen:
             self._connect(name)
             return
@@ -43,7 +40,7 @@ class CustomerKeys:
         self._say(f"Now {customers.active} writes and reads{at}. V chooses another server.")
 
     def _connect(self, name: str = "", node: str = "") -> None:
-        customers = self.customers
+        customers = self._customers()
         customers.choose(name or customers.active)
         if node:
             customers.connect(customers.active, NodeId(node))
@@ -56,7 +53,7 @@ class CustomerKeys:
         return f"connect {name} {node}"
 
     def _separate(self) -> None:
-        view, customers = self._see(), self.customers
+        view, customers = self._see(), self._customers()
         servers = customers.opposite_servers(view.model, view.key)
         for name, server in servers.items():
             customers.connect(name, server)
