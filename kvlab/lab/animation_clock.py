@@ -127,10 +127,6 @@ class Player:
         self._stopped = True
         self.driver.pause()
 
-    def play_on(self) -> None:
-        """Let the film go on to where time has stopped."""
-        self._stopped = False
-
     def skip(self) -> None:
         """Jump to the end of the film, and stop waiting for it."""
         if not self.follow_cursor():

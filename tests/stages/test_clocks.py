@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import sys
-from collections.abc import Awaitable, Callable
 from pathlib import Path
 from typing import Any
 
@@ -26,8 +25,6 @@ from kvlab.world.world import World
 from tests.helpers.network import meddle
 from tests.helpers.operations import live, ok, placed, put_seen, replicas_hold, say, settled
 from tests.helpers.worlds import run_in
-
-Body = Callable[[SimWorld], Awaitable[None]]
 
 
 async def read(world: World, via: NodeId | None = None, r: int | None = None) -> set[bytes]:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable
 from typing import Any, cast
 
 import pytest
@@ -25,8 +24,6 @@ from kvlab.world.world import World
 from tests.helpers.network import meddle
 from tests.helpers.operations import live, ok, replicas_hold, settled
 from tests.helpers.worlds import run_in
-
-Body = Callable[[SimWorld], Awaitable[None]]
 
 
 async def replica_and_stranger(world: World, key: bytes) -> tuple[tuple[NodeId, ...], NodeId]:

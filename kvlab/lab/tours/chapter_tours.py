@@ -60,7 +60,7 @@ def until(condition: str, limit_s: int) -> str:
     return f"wait until {condition} within {SLACK * limit_s}s"
 
 
-FIRST, SECOND, THIRD, OTHER = "cart:42#1", "cart:42#2", "cart:42#3", "cart:42#out"
+FIRST, SECOND, OTHER = "cart:42#1", "cart:42#2", "cart:42#out"
 MILK = "put cart:42 milk"
 READ = f"get cart:42 via {OTHER}"
 BREAD = f"put cart:42 milk,bread via {OTHER}"
