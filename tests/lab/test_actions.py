@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections import Counter
+
 import msgspec
 import pytest
 
@@ -12,6 +14,7 @@ from kvlab.lab.tabs.view_model import View
 from kvlab.messages import NodeId
 from kvlab.script.parse import ScriptError, parse_line
 from kvlab.trace.events import NodePaused, Shown
+from tests.lab.keyboard import open_lab
 from tests.lab.sample_events import births, cut, death, messages_in_flight, put, view
 
 WELL = view(births(), put())
@@ -31,8 +34,15 @@ def test_each_action_writes_a_valid_command(action: Action, seen: View) -> None:
 
 
 def test_no_two_actions_share_a_key_or_a_name() -> None:
-    keys = {(action.key, action.tabs) for action in ACTIONS}
-    assert len(keys) == len({action.name for action in ACTIONS}) == len(ACTIONS)
+    uses = Counter(one for action in ACTIONS for one in ((action.key, action.tabs), action.name))
+    assert [one for one, count in uses.items() if count > 1] == [], "another action has this key or name"
+
+
+def test_each_action_does_something() -> None:
+    with open_lab(1) as lab:
+        handled = {*lab.controls.handlers, "skip_step", "full_text"}  # the book and `act` have these two
+    idle = [one.name for one in ACTIONS if not (one.is_command or one.tab or one.name in handled)]
+    assert idle == [], "give it a `line`, or add its name to `handlers` in kvlab/lab/input_controller.py"
 
 
 def test_each_write_adds_something_to_the_cart() -> None:

@@ -33,6 +33,18 @@ def is_finished(step, number):
     return all(one.lines for one in task(step).milestones[number:])
 
 
+@pytest.mark.parametrize("step", range(1, 11), ids="step{}.".format)
+def test_margins_of_the_source_count_the_milestones_of_the_task(step):
+    for number, milestone in enumerate(task(step).milestones, start=1):
+        if milestone in scripted(step):
+            has_changed = solution_text(step, number) != solution_text(step, number - 1)
+            assert has_changed == needs_code(step, number), (
+                f"{milestone.name} is milestone {step}.{number}. It needs either `lines` in its task, or a "
+                "change at that margin in docs/designs/dynamo/source.txt, and not both. Did you insert or "
+                "remove a milestone? Then renumber the margins of the later ones."
+            )
+
+
 @each(PLACES)
 def test_milestone_is_small(step, number):
     milestone = task(step).milestones[number - 1]
@@ -59,7 +71,6 @@ def test_last_tip_has_the_lines_of_its_milestone_and_no_others(step, number):
         code = ast.parse(tip.partition("```python")[2].removesuffix("```"))
         constants = [one for one in ast.walk(code) if isinstance(one, ast.Name) and one.id.isupper()]
         assert {one.id for one in constants} == {one.id for one in constants if type(one.ctx) is ast.Store}
-        assert not added(step, number) or milestone not in scripted(step)
 
 
 @each(PLACES)
@@ -75,11 +86,12 @@ def test_words_assume_none_of_our_names(step, number):
 def test_each_check_has_milestones_and_only_the_last_one_may_be_optional(step):
     of = task(step)
     checks, names = [one.check for one in of.milestones], [one.name for one in of.milestones]
-    assert set(checks) - {""} == set(of.check_names)
+    assert set(checks) - {""} == set(of.check_names), "each `check` of a milestone must name a [[checks]]"
     assert all(checks[:-1])
     assert len(set(names)) == len(names)
     # A count of tips under a check's name is from 0.9.0, and holds for all of its milestones.
-    assert all(checks.count(name) == 1 for name in names if name in checks and name != EARLIER)
+    shared = [name for name in names if checks.count(name) > 1 and name != EARLIER]
+    assert not shared, "this milestone has the name of its check, which now has a second one. Rename it"
 
 
 @pytest.mark.long

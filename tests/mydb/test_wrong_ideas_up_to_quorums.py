@@ -145,7 +145,9 @@ def test_report_of_a_tie_names_no_winner(tmp_path):
 
 
 def test_counter_in_place_of_a_timestamp_fails_where_it_is_written(tmp_path):
-    assert first_failure(5, solution_text(5, 6) + COUNTS_ITS_OWN_WRITES, tmp_path) == "finds_the_newer_answer"
+    name = "finds_the_newer_answer"
+    number = [one.name for one in task(5).milestones].index(name) + 1
+    assert first_failure(5, solution_text(5, number) + COUNTS_ITS_OWN_WRITES, tmp_path) == name
 
 
 @pytest.mark.parametrize("name", RIGHT)

@@ -55,6 +55,9 @@ def run_milestone(harness: Harness, milestone: Milestone, index: int) -> None:
 
 def _function(step: int, name: str) -> CheckFunction:
     functions: list[CheckFunction] = [getattr(one, name) for one in MODULES[step] if hasattr(one, name)]
+    if not functions:
+        files = " or ".join(f"{one.__name__.replace('.', '/')}.py" for one in MODULES[step])
+        raise LookupError(f"the milestone {name} has no function. Write one with that name in {files}")
     return functions[0]
 
 
