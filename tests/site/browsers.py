@@ -137,9 +137,7 @@ def webkit(folder: Path) -> Iterator[Browser]:
         port = free.getsockname()[1]
     [program] = Path("/usr/lib").glob("*/webkit2gtk-4.1/MiniBrowser")
     browser = {"webkitgtk:browserOptions": {"binary": str(program), "args": ["--automation"]}}
-    with running(
-        "Xvfb", "-displayfd", "1", "-screen", "0", "1280x900x24", "-nolisten", "tcp", stdout=PIPE
-    ) as screen:
+    with running(*SCREEN, stdout=PIPE) as screen:
         display = {"DISPLAY": f":{screen.stdout.readline().decode().strip()}", "HOME": str(folder)}
         with running("WebKitWebDriver", f"--port={port}", env=os.environ | WEBKIT | display):
             session = f"http://127.0.0.1:{port}/session"
