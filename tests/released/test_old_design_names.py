@@ -4,11 +4,13 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
+from msgspec.structs import replace
 
 from kvlab.cli import main
 from kvlab.design.examples import example
 from kvlab.design.loader import declared
 from kvlab.errors import UserError
+from kvlab.lab.tabs.source_lines import source_of
 from kvlab.world.process.folder_reader import design_of
 
 DESIGNS = Path(__file__).parents[2] / "docs" / "designs"
@@ -39,6 +41,11 @@ def test_new_writes_the_file_and_its_days(tmp_path, monkeypatch):
 def test_old_path_runs_the_design_under_the_name_that_its_data_folder_has():
     stage = declared(DESIGNS / "dynamo_3.py")
     assert (Path(stage.file).name, design_of(stage)) == ("chapter_5.py", "dynamo_3.py")
+
+
+def test_recording_with_an_old_path_shows_its_code():
+    recorded = replace(declared(DESIGNS / "chapter_5.py"), file=str(DESIGNS / "dynamo_3.py"))
+    assert source_of(recorded) is not None
 
 
 def test_missing_file_of_yours_with_such_a_name_is_never_ours(tmp_path):

@@ -23,6 +23,7 @@ import msgspec
 
 from kvlab.config import OwnCode
 from kvlab.course.pieces.loader import chapter
+from kvlab.design.examples import renamed_example
 from kvlab.stages import STAGES, Stage, source_files
 from kvlab.text.textfile import read_text
 from kvlab.trace.events import AnyEvent, Delivered, MessageDropped, OpEnded, OpStarted, Removed, Sent, Stored
@@ -131,7 +132,7 @@ def _yours(stage: Stage, own_code: OwnCode) -> Iterator[Source | None]:
 def _parse_file(path: Path) -> Source | None:
     """Read and parse a file. Return None if that fails, as it can while you edit the file."""
     try:
-        source = parsed(short_path(path), read_text(path))
+        source = parsed(short_path(path), read_text(renamed_example(path) or path))
     except (OSError, SyntaxError, ValueError):
         return None
     messages = next((stage.messages for stage in STAGES if f".{path.stem}:" in stage.path), {})
