@@ -43,7 +43,7 @@ def test_each_command_is_accepted(name):
 def test_a_chapter_leads_to_its_own_files_with_the_database_before_the_piece():
     links = re.findall(r"\]\(([^)]+)\)", text_of("chapters/05_quorum/README.md"))
     assert [Path(link).name for link in links] == [
-        *("lesson.md", "s05_quorum.py", "level.toml", "story.md"),
+        *("lesson.md", "s05_quorum.py", "level.toml", "story.md", "further.md"),
         *("mydb-5.toml", "quorum.py", "chapter_5.py", "demo.md"),
         *("quorum.py", "check_quorum.py", "hints.md", "solution.py"),
     ]
