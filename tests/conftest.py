@@ -30,6 +30,8 @@ os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
 sys.dont_write_bytecode = False
 
 _TESTS = count()
+_ENVIRONMENT: dict[bytes, bytes] = os.environb._data  # noqa: SLF001
+"""Read directly: the public mapping converts each entry, which was a fifth of an empty test's time."""
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -44,45 +46,39 @@ def pytest_collection_finish() -> None:
 
 
 @pytest.fixture(scope="session", autouse=True)
-def _forks() -> None:
+def _session(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """Return pytest's folder. It gets the bookmarks, and what tests leave behind, such as nodes' logs."""
     children_get_signals()
     start_forking()
-
-
-@pytest.fixture(scope="session", autouse=True)
-def _temporary_folder(tmp_path_factory: pytest.TempPathFactory) -> None:
-    """Put what tests leave behind, such as logs of killed nodes, where pytest removes it."""
     tempfile.tempdir = os.environ["TMPDIR"] = str(tmp_path_factory.mktemp("left"))
-
-
-@pytest.fixture(scope="session", autouse=True)
-def _state_of_fixtures(tmp_path_factory: pytest.TempPathFactory) -> None:
-    """Keep all tests away from the bookmark of the person who runs them."""
     os.environ["XDG_STATE_HOME"] = str(tmp_path_factory.mktemp("state"))
+    return tmp_path_factory.getbasetemp()
 
 
 @pytest.fixture(autouse=True)
-def _own_state(_own_environment: None) -> None:
-    """Give each test its own bookmark. Its folder is only made if the test saves something."""
-    os.environ["XDG_STATE_HOME"] += f"/{next(_TESTS)}"
+def _isolated(_session: Path) -> Iterator[None]:
+    """Give each test its own bookmark, and undo what it does to the environment and the modules.
 
-
-@pytest.fixture(autouse=True)
-def _own_modules(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
-    """Forget the modules that a test wrote and ran. The next one may use the same name for another file."""
-    last = next(reversed(sys.modules))  # new ones come after it. Copying all names cost 4% of `make test`
+    It's one fixture, as each costs thousands of tests a little time.
+    """
+    environment = _ENVIRONMENT.copy()
+    last_module = next(reversed(sys.modules))  # new ones come after it
+    os.environ["XDG_STATE_HOME"] += f"/{next(_TESTS)}"  # it's only made if the test saves something
     yield
+    _restore(environment)
+    _forget_modules(last_module, _session)
+
+
+def _restore(environment: dict[bytes, bytes]) -> None:
+    """Undo what a command has set for its children, such as the path for the fuzzer's workers."""
+    for name in _ENVIRONMENT.keys() - environment.keys():
+        del os.environb[name]
+    os.environb.update(environment.items() - _ENVIRONMENT.items())
+
+
+def _forget_modules(last: str, folder: Path) -> None:
+    """Forget the modules that a test wrote and ran. The next one may use the same name for another file."""
     for name in list(takewhile(lambda name: name != last, reversed(sys.modules))):
         file = getattr(sys.modules[name], "__file__", None)
-        if file and Path(file).is_relative_to(tmp_path_factory.getbasetemp()):
+        if file and Path(file).is_relative_to(folder):
             del sys.modules[name]
-
-
-@pytest.fixture(autouse=True)
-def _own_environment() -> Iterator[None]:
-    """Undo what a command has set for its children, such as the path for the fuzzer's workers."""
-    before = dict(os.environ)
-    yield
-    for name in os.environ.keys() - before.keys():
-        del os.environ[name]
-    os.environ.update(before.items() - os.environ.items())
