@@ -49,7 +49,12 @@ def test_links_headings_and_help_call_a_design_and_a_workspace_by_one_name() -> 
     things = "(node|database|program|project|folder)"
     old = re.compile(rf"(?i)({things}|design) of your own|your own {things}")
     names = [line for _, line in COMMANDS.values()]
-    for path in *DOCS.glob("*.md"), *DOCS.glob("*/*.md"), *DOCS.glob("chapters/*/lesson.md"):
+    for path in (
+        *DOCS.glob("*.md"),
+        *DOCS.glob("*/*.md"),
+        *DOCS.glob("chapters/*/lesson.md"),
+        *DOCS.glob("chapters/*/further.md"),
+    ):
         names += re.findall(r"(?m)^#+ .*|\[[^][]*\](?=[([])", path.read_text(encoding="utf-8"))
     assert [name for name in names if old.search(name)] == []
 
