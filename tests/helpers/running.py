@@ -8,31 +8,37 @@ from pathlib import Path
 import pytest
 from xdist.scheduler import LoadFileScheduling
 
-TESTS = Path(__file__).parents[1]
+from tests.helpers.durations import Durations, part_of, recorded
 
-LONG = (
-    "projects/test_sample_solutions.py", "explain/test_against_events.py", "fuzz/test_adversary.py",
-    "fuzz/test_finds_design_bugs.py", "cases/test_repairs.py", "fuzz/test_hard_workloads.py",
-    "explain/test_real_bugs.py", "projects/test_check_messages.py", "lab/book/test_cases.py",
-    "fuzz/test_finds_stage_bugs.py", "course/test_student_workflow.py", "cli/test_tty_and_pipe_output.py",
-    "pitfalls/test_pitfalls.py", "chapters/test_starters_and_solutions.py", "chapters/test_demos.py",
-    "cli/test_scorecard.py", "process/test_up_command.py", "chapters/test_exercises.py", "lab/test_serve.py",
-    "lab/demo/test_demo.py", "course/test_all_pieces_together.py", "released/test_pieces_and_workspaces.py",
-    "released/test_scenarios_and_recordings.py", "process/test_node_lifecycle.py", "lab/test_terminal.py",
-    "lab/book/test_screen.py", "web/test_exercises.py", "lab/picture/test_picture.py",
-    "world/test_contract.py", "stages/test_stages.py", "lab/test_lab.py", "course/test_code_restrictions.py",
-    "grade/test_autograder.py", "cli/test_module_shadowing.py", "web/test_cluster.py",
-)  # fmt: skip
-"""The files that take longest. They start first, so no worker is left alone with one at the end."""
+DURATIONS = pytest.StashKey[Durations]()
+
+
+def _durations(config: pytest.Config, file: Path) -> dict[str, float]:
+    """Return the recorded seconds of each part of this file. A new file has none."""
+    return config.stash[DURATIONS].get(file.as_posix().removeprefix(f"{config.rootpath.as_posix()}/"), {})
+
+
+def _is_all_rest(config: pytest.Config, file: Path) -> bool:
+    """Return whether this file had no test for `make test`, which then saves the time to collect it."""
+    return _durations(config, file).keys() == {"rest"}
 
 
 def _part(item: pytest.Item) -> str:
-    marks = {mark.name for mark in item.iter_markers()}
-    return "rest" if marks & {"processes", "long"} and "smoke" not in marks else "first"
+    if _is_all_rest(item.config, item.path):
+        return "rest"  # also a test that is newer than the record, or no part would run it
+    return part_of({mark.name for mark in item.iter_markers()})
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--part", choices=["first", "rest"], help="only the tests of `make test`, or the others")
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    config.stash[DURATIONS] = recorded(config)
+
+
+def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
+    return True if config.option.part == "first" and _is_all_rest(config, collection_path) else None
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -64,8 +70,14 @@ def pytest_xdist_make_scheduler(config: pytest.Config, log) -> ByFileOrChapter |
 
 
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    places = {TESTS / name: place for place, name in enumerate(LONG)}
-    items.sort(key=lambda item: places.get(item.path, len(LONG)))
-    if part := config.option.part:
+    """Keep the tests of the chosen part. Long files start first, so no worker is left alone with one."""
+    part = config.option.part
+    if part:
         config.hook.pytest_deselected(items=[item for item in items if _part(item) != part])
         items[:] = [item for item in items if _part(item) == part]
+
+    def seconds(item: pytest.Item) -> float:
+        parts = _durations(config, item.path)
+        return parts.get(part, 0) if part else sum(parts.values())
+
+    items.sort(key=seconds, reverse=True)

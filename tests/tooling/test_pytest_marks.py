@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import subprocess
 import sys
@@ -145,3 +146,26 @@ def test_one_case_alone_does_not_show_that_the_mark_of_its_table_is_needless(tmp
 )
 def test_each_test_belongs_to_one_part(tmp_path: Path, part: str, tests: list[str]) -> None:
     assert complaints(tmp_path, PARTS, "test_it.py", f"--part={part}") == dict.fromkeys(tests, "")
+
+
+def test_first_part_does_not_collect_a_file_that_had_only_slow_tests(tmp_path: Path) -> None:
+    slow = "import pytest\n@pytest.mark.long\ndef test_long(): pass\n"
+    (tmp_path / "tests").mkdir()
+    (tmp_path / "test_other.py").write_text(PARTS.replace("test_plain", "test_other"))
+    complaints(tmp_path, slow, ".", "--record-durations")
+    recorded = json.loads((tmp_path / "tests" / "durations.json").read_text())
+    assert {file: list(parts) for file, parts in recorded.items()} == {
+        "test_it.py": ["rest"],
+        "test_other.py": ["first", "rest"],
+    }
+    first = complaints(tmp_path, "raise ImportError", ".", "--part=first")
+    assert list(first) == ["test_other", "test_world[sim]", "test_smoke"]
+    assert "test_new" in complaints(tmp_path, slow + "def test_new(): pass", ".", "--part=rest")
+
+
+def test_endless_test_fails_at_its_line_and_the_next_one_runs(tmp_path: Path) -> None:
+    text = "def test_endless():\n    while True: int()\ndef test_next(): pass"
+    found = complaints(tmp_path, text, "test_it.py", "-o", "cpu_limit_first=0.2")
+    assert "while True: int()" in found["test_endless"]
+    assert "more than 0.2 s" in found["test_endless"]
+    assert found["test_next"] == ""
