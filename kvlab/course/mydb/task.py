@@ -32,7 +32,7 @@ class TaskCheck(CheckSpec, frozen=True):
 
     trial: CheckKind = CheckKind.SCENARIO
     until: int = 0
-    """The last chapter that checks it again. The finale counts as a part of chapter 9. 0: none does."""
+    """The last chapter that checks it again. 10 is the finale. 0: none does."""
     group: str = ""
     """The card has a badge with this name, for a file that passes all checks of the group."""
 
@@ -52,8 +52,8 @@ class Milestone(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """What it needs of kvlab, in Markdown."""
     lines: tuple[str, ...] = ()
     """The functions that the last tip shows, if our file needs no change for this milestone."""
-    once: bool = False
-    """Later chapters skip it, because a harder milestone covers it."""
+    until: int = 0
+    """The last chapter that checks it, if a later one covers it better or gives it up. 0: as its check."""
 
 
 class _TaskFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -102,9 +102,9 @@ class Task(Project, frozen=True, kw_only=True):
             return TaskCheck("", milestone.rule)
         return self.checks[self.check_names.index(milestone.check)]
 
-    def repeated_in(self, chapter: int) -> list[Milestone]:
-        """Return the milestones that the file of this later chapter must still pass."""
-        return [one for one in self.milestones if not one.once and self.check_of(one).until >= chapter]
+    def repeated_in(self, step: int) -> list[Milestone]:
+        """Return the milestones that the file of this later step must still pass."""
+        return [one for one in self.milestones if step <= (one.until or self.check_of(one).until)]
 
     def tips(self, name: str) -> list[ExerciseHint]:
         """Return the tips of a milestone, the smallest first. The last one has our lines."""
@@ -147,7 +147,7 @@ def task(step: int) -> Task:
         chapter=chapter,
         chapters=(chapter,),
         earlier=tuple(
-            (number, one) for number in range(1, step) for one in task(number).repeated_in(chapter)
+            (number, one) for number in range(1, step) for one in task(number).repeated_in(step)
         ),
         piece=f"{name.replace('-', '_')}.py",
         path=path,
