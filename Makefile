@@ -112,7 +112,7 @@ generated-stills: $(READY)-docs
 generated-formats: $(READY)
 	$(RUN) tests.released.freeze formats
 
-generated-golden: $(READY) generated-symptoms
+generated-golden: $(READY) $(if $(ARGS),,generated-symptoms)
 	$(RUN) pytest -q -m golden --update-golden $(ARGS)
 
 generated-movie: $(READY)
