@@ -19,6 +19,7 @@ def test_each_word_of_a_cure_has_a_run(name):
     assert all(claim.run or claim.test for claim in claims)
 
 
+@pytest.mark.long
 @each_run(CURES)
 @each_seed(10)
 def test_cure_does_what_it_says(name, claim, seed):

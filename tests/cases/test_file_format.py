@@ -48,6 +48,7 @@ def test_another_format_is_named_before_the_settings_that_we_dont_know(file, num
         level_of(teachers(**texts))
 
 
+@pytest.mark.long
 def test_control_character_in_a_file_is_shown_as_text():
     red = r'"\u001b[31mSeats\u009b"'
     level = LEVEL.replace('"Seats"', red).replace('"a"', red) + 'shows = { sign = "sign" }'

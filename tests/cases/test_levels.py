@@ -190,6 +190,7 @@ def test_loss_says_that_a_read_came_before_the_ok():
     )
 
 
+@pytest.mark.long
 def test_read_that_is_refused_is_told_as_an_error():
     game = solved(level("all-gone"))
     game.go_back_to(2)

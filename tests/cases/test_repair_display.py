@@ -64,6 +64,7 @@ def test_the_code_points_at_the_line_that_fills_the_cache(tmp_path):
     assert code[seen[5].ran.line - 1].strip() == "self.cache[key] = value"
 
 
+@pytest.mark.long
 def test_a_repair_may_remove_or_break_what_the_level_shows(tmp_path):
     edits = [
         ("        self.generation = None\n", ""),
@@ -119,6 +120,7 @@ def failure(folder, case, edits, **more):
     return [text for text, _ in failure_lines(check, "", 1, 80, **more)]
 
 
+@pytest.mark.long
 def test_all_of_a_failed_check_shows_an_added_attribute_that_decides_nothing(tmp_path):
     assert any("self.dirty = key" in line for line in failure(tmp_path, "stale-cache", MARKS, rows=None))
 

@@ -42,6 +42,7 @@ def test_key_stays_in_its_place(nodes):
         assert [new * arcs // 2**32 for arcs in (3, 4)] == [old * arcs // 2**32 for arcs in (3, 4)]
 
 
+@pytest.mark.long
 def test_seed_decides():
     assert other(LINES, 1) == other(LINES, 1)
     assert len({other(LINES, seed)[0].key for seed in range(5)}) == 5

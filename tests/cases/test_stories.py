@@ -47,6 +47,7 @@ def test_story_is_short_and_has_its_source(case):
     assert len(project.hints) == 3
 
 
+@pytest.mark.long
 @each_case
 def test_file_is_also_right_as_a_teachers(case):
     """We read our own without rehearsing their scenarios."""

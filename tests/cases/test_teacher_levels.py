@@ -131,6 +131,7 @@ def test_cure_with_its_own_file_shows_that_code_on_the_servers_of_the_case():
     assert (view.code.file, len(view.picture.servers)) == ("fixed.py", 3)
 
 
+@pytest.mark.long
 def test_cure_that_crashes_is_no_cure():
     put("../teacher/fixed.py", SOLUTION.replace("had = key", "had = kye"))
     said, is_fit = validate_case.proofread_level(teachers(WITH_LEVEL, level=with_cure("stage=fixed.py")))

@@ -107,6 +107,7 @@ def each_claim(wanted):
     return pytest.mark.parametrize(("chapter", "claim"), cases)
 
 
+@pytest.mark.long
 @each_claim(lambda claim: not claim.python)
 def test_a_scenario_shows_the_claim(chapter, claim):
     assert_shown(chapter, claim)

@@ -156,6 +156,7 @@ def test_demo_5_shows_that_the_eggs_are_ok_and_then_that_they_are_gone() -> None
     assert last[eggs + 1] == "expect get cart:42 via cart:42#1 = butter"
 
 
+@pytest.mark.long
 def test_demo_2_makes_the_same_two_payments_with_cp_and_with_ap() -> None:
     done = CliRunner().invoke(main, ["demo", "2", "--plain", "--world", "sim"])
     cp, ap = (step for step in done.output.split("QUESTION: ") if "Which payment goes through?" in step)

@@ -161,6 +161,7 @@ def marks_of(command: str) -> list[pytest.MarkDecorator]:
     return [pytest.mark.processes(sometimes=True)] if command.startswith("kvlab fuzz") else []
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("page", "command", "told"),
     [

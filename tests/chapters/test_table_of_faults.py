@@ -74,11 +74,13 @@ def test_each_note_has_a_scenario_and_each_scenario_a_note():
     assert [note.says for note in NOTES if not any(map(note.is_about, ROWS))] == []
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("row", "note"), CASES)
 def test_what_the_note_says_goes_wrong(row, note):
     assert_goes_wrong(row, note)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("row", "note"), [case for case in CASES if case.values[0].fixed_in])
 def test_the_stage_that_it_names_fixes_that(row, note):
     assert_is_fixed(row, note)

@@ -106,6 +106,7 @@ def overlapping(clients: int, each: int, random: Random) -> list[Operation]:
     return operations
 
 
+@pytest.mark.long
 def test_a_long_history_of_ten_clients_is_decided() -> None:
     history = overlapping(10, 200, Random(3))
     assert len(history) > 800
@@ -136,6 +137,7 @@ def test_a_history_with_many_unknown_writes_of_equal_values_is_decided(seed: int
     assert by_search(late_writes(Random(seed), reads_too_many=1)).verdict is Verdict.ILLEGAL
 
 
+@pytest.mark.long
 def test_the_order_that_a_store_claims_never_changes_a_verdict() -> None:
     random = Random(3)
     for _ in range(1000):

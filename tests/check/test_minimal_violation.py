@@ -150,6 +150,7 @@ def refused_writes(count):
     return writes + [cas((value,), b"new", 2, 3 + at, mismatch=True) for at, value in enumerate(values)]
 
 
+@pytest.mark.long
 def test_a_proof_has_more_than_four_operations_if_it_needs_them():
     history = refused_writes(5)
     assert len(linearizable(history).witness) > WITNESS_MAX

@@ -303,6 +303,7 @@ def test_doctor_finds_the_logs_of_a_killed_cluster(temporary: Path) -> None:
 # -- the command --------------------------------------------------------------------------------
 
 
+@pytest.mark.long
 def test_exit_code_is_0_with_warnings_and_1_with_a_failure(monkeypatch: pytest.MonkeyPatch) -> None:
     fine = Diagnosis("python", Health.OK, "3.12")
     missing = Diagnosis("redis-cli", Health.WARNING, "not there", "install it")

@@ -56,6 +56,7 @@ def test_a_forbidden_fault_is_refused_by_whichever_command(number, lines, refusa
         tried(number, lines)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("number", "lines"),
     [
@@ -100,11 +101,13 @@ def test_chapter_9_is_won_if_the_last_copy_goes_only_after_the_read():
     assert tried(9, lines).became is Became.BROKEN
 
 
+@pytest.mark.long
 def test_a_hint_counts_as_a_copy():
     cut = "partition k#1 k#2 k#3 | others; wait 5s; put k milk via k#out; get k via k#1"
     assert tried(9, cut).became is Became.BROKEN
 
 
+@pytest.mark.long
 def test_the_same_value_under_another_key_is_no_copy():
     elsewhere = "put other milk; partition far#1 | others; wait 5s; put far milk via far#2; heal"
     happened = []

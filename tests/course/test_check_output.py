@@ -123,6 +123,7 @@ def test_advice_names_the_real_mistake(name: str, tmp_path: Path) -> None:
     assert said in first.failure.likely
 
 
+@pytest.mark.long
 def test_long_piece_is_listed_part_by_part() -> None:
     """Parts that are done or not begun take a line, and the last one that's done has something to watch."""
     gossip = loader.chapter(7)

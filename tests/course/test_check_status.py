@@ -152,6 +152,7 @@ def test_half_a_line_waits_for_its_end_and_an_unsigned_one_never_counts(tmp_path
         assert reader.status == expected
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("is_wanted", "last", "counts"), [(True, PASSED, True), (False, PASSED, False), (True, FAILED, False)]
 )

@@ -106,6 +106,7 @@ def test_only_a_terminal_asks_for_the_track_and_only_once(mine, monkeypatch, cap
     assert key == "q" or ask_once(mine)
 
 
+@pytest.mark.long
 def test_teacher_chooses_the_pieces_for_a_new_workspace(tmp_path):
     Reader(None).note(1, "break")
     assert "kvlab watch 1 " in kvlab(f"init {tmp_path / 'kv'} --build pieces")

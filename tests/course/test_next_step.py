@@ -166,6 +166,7 @@ def test_path_goes_on_with_a_home_that_cannot_be_written(tmp_path, monkeypatch):
     assert you.way().on == Stop(1, Step.BREAK)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("damaged", ["nonsense", "77 break x", "format 99"])
 def test_damaged_note_in_the_bookmark_costs_no_other_one(damaged, tmp_path):
     user_state.save(user_state.Bookmark(notes=[damaged, "1 learn"], wins={"77": "x"}))
@@ -208,6 +209,7 @@ def test_progress_at_the_end_of_the_book_names_the_first_step_that_you_skipped(m
     assert "You have skipped Break (Chapter 1, step 2 of 4): kvlab break 1 --play" in shown
 
 
+@pytest.mark.long
 def test_predict_does_not_ask_again_what_the_lesson_has_asked(mine):
     user_state.save(user_state.Bookmark(guesses={5: ("missing", "missing")}))
     first = kvlab("predict 5", "1\n1\n3\n1\n")
@@ -217,6 +219,7 @@ def test_predict_does_not_ask_again_what_the_lesson_has_asked(mine):
     assert kvlab("predict 5", "1\n" * 5).count("or q to quit") == 5, "a repetition has all five"
 
 
+@pytest.mark.long
 def test_lesson_remembers_what_you_told_predict(mine):
     kvlab("predict 5 --answers 1,2,1,1,1")
     assert user_state.bookmark().guesses == {5: ("milk", "missing")}
@@ -227,6 +230,7 @@ def test_skipped_game_moves_your_place_and_is_not_done(mine):
     assert mine.noted() == {(5, "at"): "build"}
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("cure", "step"), [([], Step.BUILD), (["1"], Step.REPAIR)])
 def test_skip_after_a_win_leaves_out_the_cure_or_else_the_next_step(mine, cure, step):
     said = kvlab("break 1 --play", "\n".join([*digits(1), *cure, "s", ""]))
@@ -279,6 +283,7 @@ def test_watch_without_a_chapter_begins_where_progress_says(mine):
     assert done.stdout.startswith("Next: Break (Chapter 5, step 2 of 4)")
 
 
+@pytest.mark.long
 def test_zip_keeps_your_place_although_it_has_other_code(mine, tmp_path):
     mine.piece(chapter(3)).write_text("ROOM = 3\n")
     mine.note(5, "at", "break")

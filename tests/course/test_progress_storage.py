@@ -207,6 +207,7 @@ def test_each_way_to_a_workspace_remembers_it_and_brings_the_wins(way, tmp_path)
     assert (done("break"), user_state.bookmark().wins) == ([1, 3], {})
 
 
+@pytest.mark.long
 def test_stranded_win_replaces_neither_a_win_in_the_folder_nor_the_place(mine):
     Reader(mine).save_win(chapter(1), WIN)
     mine.note(4, "at", "build")
@@ -285,6 +286,7 @@ def test_code_that_has_passed_moves_no_place_when_you_change_and_check_it(mine):
         assert "kvlab hint 3" in kvlab("hint").stdout
 
 
+@pytest.mark.long
 def test_repair_that_follows_a_first_win_holds_the_place(mine):
     mine.note("zombie", "break")
     mine.piece(exercise("zombie")).write_text("ROOM = 3\n")
@@ -330,6 +332,7 @@ def test_git_keeps_the_progress_of_both_and_the_newer_place(mine, how):
     assert (mine.hints_seen(2), next_step()) == (3, "2 build")
 
 
+@pytest.mark.long
 def test_file_with_conflict_markers_is_read_whole_and_loses_them(mine):
     write(1)
     ours = ["4 hint 2", f"1 build file={mine.version(chapter(1))}", "4 at build  # Monday"]
@@ -342,11 +345,13 @@ def test_file_with_conflict_markers_is_read_whole_and_loses_them(mine):
     assert Path("kvlab.txt").read_text().splitlines() == [*ours, *theirs, "3 measure"]
 
 
+@pytest.mark.long
 def test_failed_check_on_one_computer_outweighs_a_pass_on_the_other(mine):
     Path("kvlab.txt").write_text(f"1 build file=another\n1 build file={mine.version(chapter(1))}\n")
     assert done("build") == []
 
 
+@pytest.mark.long
 def test_empty_repository_can_become_a_workspace():
     Path("kv/.git").mkdir(parents=True)
     kvlab("init kv")

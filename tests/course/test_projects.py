@@ -218,6 +218,7 @@ def test_a_slow_machine_gives_no_grade() -> None:
 # -- a class -------------------------------------------------------------------------------------
 
 
+@pytest.mark.long
 def test_a_project_counts_only_if_it_is_named() -> None:
     put("class/Ann Lee/gift-card (1).py", ALONE)
     put("class/Ann Lee/ring.py", "def joined(): ...\n")

@@ -119,6 +119,7 @@ def test_interrupted_check_of_a_new_comment_keeps_the_failure(piece):
     assert cache(piece).parts == old
 
 
+@pytest.mark.long
 def test_interrupted_check_of_new_code_inherits_nothing(piece):
     piece.write_text(text := solution_text(1))
     results = {"a/0": Check("a", "", CheckOutcome.PASSED, digest=digest(text))}

@@ -38,6 +38,7 @@ def kvlab(*arguments: str, typed: str = "") -> Result:
     return CliRunner().invoke(main, arguments, input=typed)
 
 
+@pytest.mark.long
 def test_init_copies_the_starters_and_says_what_comes_next(tmp_path: Path) -> None:
     done = kvlab("init", str(tmp_path / "kv"))
     assert done.exit_code == 0
@@ -77,6 +78,7 @@ def test_older_workspace_has_the_task_of_a_piece_in_its_lesson_until_an_update(
     assert re.search(r'Read "Inside our database" in \S+/further.md', said())
 
 
+@pytest.mark.long
 def test_init_refuses_a_folder_with_files(tmp_path: Path) -> None:
     (tmp_path / "thesis.txt").write_text("mine")
     assert "isn't empty" in kvlab("init", str(tmp_path)).output
@@ -259,6 +261,7 @@ def test_progress_can_be_edited_and_mistakes_in_it_are_reported(mine: workspace.
     assert "line 1: expected a chapter and one of build" in done.output
 
 
+@pytest.mark.long
 def test_progress_draws_the_store_and_marks_your_parts(mine: workspace.Workspace) -> None:
     mine.choose_track(Track.PIECES)
     assert "0 of 8 are yours" in kvlab("progress").output
@@ -273,6 +276,7 @@ def test_progress_draws_the_store_and_marks_your_parts(mine: workspace.Workspace
     assert all(of.module in shown for of in loader.chapters().values() if of.runs_in(9))
 
 
+@pytest.mark.long
 def test_progress_tells_a_piece_that_is_begun_from_a_starter(mine):
     mine.choose_track(Track.PIECES)
     mine.piece(STORE).write_text(STORE.starter.read_text() + "\nROOM = 3\n")
@@ -342,6 +346,7 @@ def test_starter_in_a_cluster_is_reported_as_not_written(mine: workspace.Workspa
 # -- predict, break ------------------------------------------------------------------------------
 
 
+@pytest.mark.long
 def test_predict_asks_questions_and_counts_right_answers(mine: workspace.Workspace) -> None:
     done = kvlab("predict", "5", typed="1\n1\n1\n3\n1\n")
     assert done.exit_code == 1

@@ -31,6 +31,7 @@ def init(packed: Path, folder: Path) -> Result:
     return CliRunner().invoke(main, ["init", "--from", str(packed), str(folder)])
 
 
+@pytest.mark.long
 def test_init_from_a_zip_adds_your_work_to_a_new_workspace(tmp_path: Path) -> None:
     files = {
         "kvlab.txt": "1 build\n2 build\n3 predict 4/5\n",

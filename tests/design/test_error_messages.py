@@ -25,6 +25,7 @@ def said_about(path):
     return str(caught.value), f"mine.py, line {line}: "
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("body", "advice"),
     [

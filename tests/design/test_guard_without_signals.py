@@ -96,6 +96,7 @@ def test_the_outer_guard_goes_on_after_an_inner_one(browser):
             browser.loop(range(100))
 
 
+@pytest.mark.long
 def test_quick_loop_seldom_looks_at_the_clock_and_still_ends(browser, monkeypatch):
     looks, turns = count(), iter(range(1_000_000))
     monkeypatch.setattr(time, "perf_counter", lambda: next(looks) * loop_guard.QUICK_JUMPS_S * 0.9)

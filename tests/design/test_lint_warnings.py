@@ -11,6 +11,7 @@ DOUBTFUL = "async def Run(self):\n    pass"
 WARNING = "mine.py, line 12: nothing uses `Run`. Did you mean `run`?"
 
 
+@pytest.mark.long
 def test_the_lab_says_a_warning_before_what_the_fuzzer_found(design):
     found = next(filter(None, background_fuzz.searching(design(DOUBTFUL))))
     assert found.kind == "failure"

@@ -84,6 +84,7 @@ def test_questions_that_print_and_draw_random_numbers_leave_the_run_as_it_is(pla
     assert run(probed=True) == run(probed=False)
 
 
+@pytest.mark.long
 def test_a_world_has_no_probes_unless_it_asks(play):
     _, told = play(example("dynamo"), "put k milk", probed=False)
     assert not [event for event in told if isinstance(event, PROBES)]
@@ -387,6 +388,7 @@ def test_a_copy_that_kvlab_lets_decay_is_no_repair(play):
     assert model.design.repair is None
 
 
+@pytest.mark.long
 def test_keys_that_the_model_has_forgotten_are_not_said_to_differ(play):
     model, _ = play(PUSHES, *(f"put k{i} v via n1" for i in range(70)), "wait 2s")
     found = repair_of(model, b"k0")
@@ -402,6 +404,7 @@ def test_a_deletion_alone_is_not_told_as_a_copy_that_changed(play):
     assert (found.repair.removed, of_repair(found)) == (1, "")
 
 
+@pytest.mark.long
 def test_a_recording_that_begins_in_the_middle_has_the_sample_and_the_rows(play):
     model, _ = play(example("dynamo"), "put k milk")
     again = Model(model.config)

@@ -59,6 +59,7 @@ VALUES = [
 ]  # fmt: skip
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("top", "value"), named(VALUES))
 def test_a_value_travels_and_survives_a_kill(start, capsys, world, top, value):
     body = f"""
@@ -144,6 +145,7 @@ FILES = [
 ]  # fmt: skip
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("top", "more", "put"), named(FILES))
 def test_a_file_runs(start, capsys, world, top, more, put):
     body = f"{more}\n{KEEP}\nasync def put(self, key, value):\n{indent(put, '    ')}"

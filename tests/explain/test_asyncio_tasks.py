@@ -31,6 +31,7 @@ def found_with(found_in):
     return run
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("lines", "note"),
     [

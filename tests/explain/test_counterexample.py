@@ -50,6 +50,7 @@ def test_a_wrong_read_leads_into_the_helper_that_chose_its_value(found_in):
     assert found.calls[-1].method == "get"  # the wrong answer comes last
 
 
+@pytest.mark.long
 def test_a_copy_that_never_arrives_leads_to_the_condition_that_kept_it_back(found_in):
     found = found_in(
         """
@@ -235,6 +236,7 @@ def test_a_crash_shows_the_request_the_line_and_its_variables(found_in):
     assert (found.first_line.outcome, values(found.first_line)["sizes"]) == ("raises KeyError", "{'eggs': 6}")
 
 
+@pytest.mark.long
 def test_an_endless_recursion_names_the_call(found_in):
     methods = PLAIN.replace("self.store[key] = value", "self.touch(key)")
     found = found_in(
@@ -244,6 +246,7 @@ def test_an_endless_recursion_names_the_call(found_in):
     assert (found.violation.line, found.first_line.number) == (9, 9)
 
 
+@pytest.mark.long
 @pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
 def test_a_missing_await_is_named_at_its_own_line(found_in):
     getting = "answers = self.each(self.nodes, self.get, key)\n        return max(answers.values())"
@@ -253,6 +256,7 @@ def test_a_missing_await_is_named_at_its_own_line(found_in):
     gc.collect()  # or Python warns in a later test
 
 
+@pytest.mark.long
 def test_a_missing_await_inside_the_line_that_crashes_is_named(found_in):
     with without_await_warnings():
         found = found_in(
@@ -312,6 +316,7 @@ def test_an_error_that_a_catch_all_hides_is_shown_where_it_began(found_in, monke
     assert values(shown(found)['return counts["k"]']) == {"counts": "{}"}
 
 
+@pytest.mark.long
 def test_an_error_that_is_caught_by_its_name_gets_no_note(found_in):
     assert found_in(SWALLOWS.replace("CAUGHT", "KeyError"), NOT_COPIED).notes == ()
 

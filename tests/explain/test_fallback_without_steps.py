@@ -111,6 +111,7 @@ def test_change_that_escapes_us_costs_the_steps_and_not_the_truth(explained, the
     assert explained(methods, lines).no_steps == LOST_TRACK
 
 
+@pytest.mark.long
 def test_row_of_a_large_disk_is_watched_again_once_it_is_read(scenario_of):
     methods = COPIES.replace("self.store[key] = value", "self.disk[0].append(value)")
     methods += "    def __init__(self):\n        self.disk.update({number: [] for number in range(99)})"

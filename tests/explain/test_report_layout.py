@@ -1,5 +1,6 @@
 """A report fits its rows and columns, whatever the reader's code and values are."""
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
@@ -61,6 +62,7 @@ def texts(rows):
     return [row.text for row in rows]
 
 
+@pytest.mark.long
 @settings(max_examples=25)
 @given(counterexamples, st.integers(36, 80), st.integers(12, 24))
 def test_a_report_fits(found, columns, rows):
@@ -133,6 +135,7 @@ def test_the_parts_with_the_lowest_rank_stay_and_keep_the_order_of_the_run():
     assert len(report_rows(found, rows=None)) == 9
 
 
+@pytest.mark.long
 def test_prints_stand_above_the_report_and_take_none_of_its_rows():
     shown = [ShownLine(number=number, code=("pass",), function="get", rank=number) for number in range(1, 40)]
     printed = Prints(tuple(Print(number, "n1", 4, f"p{number}") for number in range(30)))

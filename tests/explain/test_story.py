@@ -24,6 +24,7 @@ def words(found, rows):
     return " ".join(word for row in report for word in row.text.split())
 
 
+@pytest.mark.long
 def test_write_of_each_value_in_the_headline_is_told_however_old_it_is(found_in):
     others = "; ".join(f"put k v{number} via n1" for number in range(12))
     told = story(
@@ -103,6 +104,7 @@ def test_loss_says_some_if_a_newer_hold_has_saved_a_message(found_in):
     assert story(found)[0].startswith("Some messages to n3 are lost.")
 
 
+@pytest.mark.long
 def test_small_screen_keeps_the_whole_story_and_drops_code(found_in):
     found = found_in(COPIES, "kill n2; wait 99ms; restart n2; wait 99ms; " * 6 + STALE)
     for rows in 9, 23, 39:
@@ -116,6 +118,7 @@ def test_small_screen_keeps_the_whole_story_and_drops_code(found_in):
     assert words(found, 39).index("Ben reads at") < words(found, 39).index("return self.store.get(key)")
 
 
+@pytest.mark.long
 def test_story_that_cannot_fit_says_so_and_keeps_its_end(found_in):
     found = found_in(COPIES, "pause n2; wait 9ms; resume n2; wait 9ms; " * FAULTS_MAX + STALE)
     assert story(found)[0] == f"{FAULTS_MAX + 1} earlier faults."
@@ -180,6 +183,7 @@ def test_late_request_for_another_key_names_it(found_in):
     assert "Ann's write of 'tea' to j arrives at n2." in story(found_in(COPIES, lines))
 
 
+@pytest.mark.long
 def test_copy_that_comes_from_an_answer_says_so(found_in):
     methods = COPIES.replace(
         "return self.store.get(key)", "self.store[key] = await self.call('n1', self.read, key)"
@@ -223,6 +227,7 @@ def test_message_is_not_lost_if_its_duplicate_is(found_in):
     assert [line.outcome for call in found.calls if call.method == "put" for line in call.lines] == ["to n2"]
 
 
+@pytest.mark.long
 def test_kill_is_told_if_a_request_has_met_the_dead_node(found_in):
     found = found_in(COPIES, "kill n1; put k milk via n1 as ben; restart n1; expect k at n1 = milk")
     assert story(found)[0] == "n1 is killed."
@@ -247,6 +252,7 @@ def test_client_keeps_the_name_of_its_line_when_events_have_none(scenario_of):
     assert [text.split()[0] for text in story(found)[-2:]] == ["Zoe", "Yan"]
 
 
+@pytest.mark.long
 def test_last_message_has_no_arguments_if_a_partial_record_lacks_them(found_in, monkeypatch):
     monkeypatch.setattr(replay, "WHOLE_OPERATIONS_MAX", -1)
     found = found_in(GOSSIP, "wait 300ms; partition n1 | n2 n3; wait 2s; expect n1 sees n3 = alive")

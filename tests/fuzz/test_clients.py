@@ -206,6 +206,7 @@ def test_a_working_client_reads_where_a_copy_is_odd_until_it_is_tired(start):
     assert len(parts.operations()) == OPERATIONS_MAX + 1
 
 
+@pytest.mark.long
 def test_a_working_client_asks_each_node_but_mostly_those_that_are_here(start):
     parts = start(write_chance=1)
     parts.faults.take_away(["n1"], Outage.ISOLATE)

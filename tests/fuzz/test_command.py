@@ -65,6 +65,7 @@ def test_search_keeps_the_text_that_it_began_with_and_says_so(monkeypatch, optio
     assert CliRunner().invoke(main, ["fuzz", "mine.py"]).exit_code == 2, "the next search reads the new text"
 
 
+@pytest.mark.long
 def test_search_also_keeps_the_text_of_a_piece(monkeypatch) -> None:
     save_after_the_first_seed(monkeypatch, "def half_typed(")
     result = fuzz("1 --piece mine.py --seeds 3", chapter(1).file("solution.py").read_text(encoding="utf-8"))

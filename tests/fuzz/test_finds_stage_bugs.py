@@ -227,6 +227,7 @@ def test_the_same_seed_gives_exactly_the_same_run() -> None:
         assert msgspec.json.encode(one.events) == msgspec.json.encode(other.events)
 
 
+@pytest.mark.long
 def test_an_error_raised_by_the_stage_counts_as_its_bug() -> None:
     made = with_node(Raising)
     small = shrink(first_failure(FOUR, made), made)

@@ -25,6 +25,7 @@ def test_the_pipeline_goes_on_after_an_undecided_run_and_yields_each_run_once(ca
     assert (hunted(*runs), hunted()) == (runs, [])
 
 
+@pytest.mark.long
 def test_the_search_has_ended_before_a_failure_is_made_small_in_its_context(calm):
     bad, happened = calm(ALONE), []
 

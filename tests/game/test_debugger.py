@@ -76,6 +76,7 @@ def test_event_without_a_line_shows_the_diagram(debug):
     assert not any(map(session.can, ("next line", "previous line", "follow", "to the caller")))
 
 
+@pytest.mark.long
 def test_from_a_line_between_two_events_each_key_leads_to_its_neighbor(debug):
     session = debug().do("previous line")
     count = len(debug().events())
@@ -190,6 +191,7 @@ def test_true_over_a_one_is_a_change(debug):
     assert "self.writes['none'] = False (line 9)" in session.variables("n2")["Changed while line 9 ran"]
 
 
+@pytest.mark.long
 def test_two_names_of_one_list_change_together(debug):
     session = debug({"found = None": "one = two = []\n        one.append(1)\n        found = None"})
     assert {"one = [1]", "two = [1]"} <= {*session.variables("n1")["Variables of get"]}
@@ -199,6 +201,7 @@ def test_variable_has_the_value_that_the_current_line_gave_it(debug):
     assert debug().call("get").variables("n1")["Variables of get"] == ("key = 'cart'", "found = None")
 
 
+@pytest.mark.long
 def test_large_disk_has_the_rows_of_the_key_first_and_is_cut_only_next_to_the_code(debug):
     fills = "self.disk.update(dict.fromkeys(range(20), 0)); self.disk.log.append(1); self.writes = "
     session = debug({"self.writes = ": fills})
@@ -299,6 +302,7 @@ def test_failed_check_opens_on_the_line_and_the_values_of_its_report(tmp_path, c
     assert all(value.text[-20:] in " ".join(values.parts) for value in found.first_line.values[:1])
 
 
+@pytest.mark.long
 def test_clients_have_the_names_that_they_have_in_the_report(tmp_path):
     of, file = exercise("mydb-5"), edited(5, {"N, R, W = 3, 2, 2": "N, R, W = 3, 1, 2"}, tmp_path)
     check = next(check for check in run_checks(of.project, file) if not check.passed)

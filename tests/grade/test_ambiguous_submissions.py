@@ -164,6 +164,7 @@ def test_answer_holds_for_every_later_run(grade):
     ]
 
 
+@pytest.mark.long
 def test_answer_can_name_a_group_or_no_student_of_the_list(grade):
     files, class_list = (
         {"=team/store.py": GOOD, "test/store.py": POOR, "zoe/store.py": POOR},

@@ -140,6 +140,7 @@ def test_github_shows_the_points_of_each_push(tmp_path: Path) -> None:
     assert "  no  An item is there until its expires_ms, and at that millisecond it&#x27;s gone." in text
 
 
+@pytest.mark.long
 def test_push_with_all_points_is_green(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(batch, "check_piece", checked)
     monkeypatch.chdir(tmp_path)

@@ -119,6 +119,7 @@ def test_check_that_stops_at_a_main_check_names_the_cap(tmp_path, monkeypatch):
 # -- in a class ----------------------------------------------------------------------------------
 
 
+@pytest.mark.long
 def test_teacher_turns_the_cap_off_and_on_without_a_new_run(grade, runs):
     for options, score in (((), 3), (("--no-cap",), 7), ((), 3)):
         grade(FILE, "", "--chapter", "mydb-5", "--out", str(OUT), *options)

@@ -36,6 +36,7 @@ def about(grade, monkeypatch):
     return run
 
 
+@pytest.mark.long
 def test_check_is_counted_among_the_pieces_that_it_could_try(about):
     output, page = about(
         "passed,failed", "passed,passed", "passed,to do", "endless,not tried", "to do,to do", "broken"

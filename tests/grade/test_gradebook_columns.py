@@ -83,6 +83,7 @@ def test_two_columns_with_the_chapter_s_name_are_a_question(grade):
     assert "It may be Chapter 3 (901) or Ring (901). Choose" in said(done)
 
 
+@pytest.mark.long
 def test_new_column_is_added_on_request(grade):
     assert grade(DESIGN, gradebook("canvas", "News"), *MYDB_3, "--column=new").exit_code == 0
     assert imported("canvas") == [["Chapter 3: Ring"], ["6"], ["3"]]
@@ -95,6 +96,7 @@ def test_without_a_gradebook_the_output_does_not_claim_to_know_it(grade):
     assert "in a column Chapter 3: Ring, with a maximum of 6. To fill in an assignment" in said(done)
 
 
+@pytest.mark.long
 def test_both_ways_share_the_chapter_s_column_if_both_are_named(grade):
     done = grade(BOTH_WAYS, gradebook("canvas", "Chapter 3: Ring"), *BOTH)
     assert (done.exit_code, imported("canvas")) == (0, [["Chapter 3: Ring (901)"], ["10"], ["5"], ["10"]])

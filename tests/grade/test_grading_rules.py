@@ -47,6 +47,7 @@ def write(files):
 # -- a grade depends on that student's files alone -----------------------------------------------
 
 
+@pytest.mark.long
 def test_optional_chapter_counts_only_if_it_is_named(grade):
     files = {"Ada Brook/store.py": GOOD, "Bela Corvin/store.py": POOR, "Bela Corvin/raft.py": "a = 3 #2"}
     assert "counts only with --chapter 10: 1" in said(grade(files, WORKSHEET))
@@ -339,6 +340,7 @@ def test_roster_of_github_is_matched_by_its_identifier_and_not_by_a_profile(grad
     assert imported() == {"Ada Brook": "4", "Bela Corvin": "16"}
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("name", ["Lab 4/store - {}.py", "Lab 4/{}/store.py", "{}.py"])
 def test_one_file_without_a_name_is_one_question_and_merges_no_class(name, grade):
     files = {name.format(one): WRITTEN for one in NAMES[:3]}
@@ -365,6 +367,7 @@ def test_folders_of_one_student_are_no_class(files, grade):
     assert points() == {"ann": "16"}
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("names", "class_list", "expected"),
     [
@@ -454,6 +457,7 @@ def test_assignments_with_different_pieces_are_no_question(grade):
     assert (grade(files, listed(1)).exit_code, points(place=4)) == (0, {"Ada Brook": "20"})
 
 
+@pytest.mark.long
 def test_half_of_the_class_without_work_is_a_question_before_there_is_a_file_to_import(grade):
     files = {f"{name}/store.py": GOOD for name in NAMES[:3]}
     assert grade(files, listed(5)).exit_code == 0
@@ -467,6 +471,7 @@ def test_half_of_the_class_without_work_is_a_question_before_there_is_a_file_to_
     assert (grade(files, listed(6)).exit_code, len(imported())) == (0, 3)
 
 
+@pytest.mark.long
 def test_student_with_a_correction_or_a_file_in_question_is_not_without_work(grade):
     files = {f"{name}/store.py": GOOD for name in NAMES[:3]}
     grade(files | {"coco/store.py": GOOD}, listed(6))
@@ -475,6 +480,7 @@ def test_student_with_a_correction_or_a_file_in_question_is_not_without_work(gra
     assert grade(files, listed(6)).exit_code == 0
 
 
+@pytest.mark.long
 def test_student_with_many_versions_of_a_piece_is_a_question(grade):
     files = {f"Ada Brook/store ({at}).py": f"a = 1 #{at}" for at in range(5)} | {"Bela Corvin/store.py": GOOD}
     assert grade(files, listed(2)).exit_code == 0

@@ -170,6 +170,7 @@ def test_team_of_two_that_have_both_uploaded_is_one_question(grade):
     assert asked() == ["Lee_Ann (al1)"]
 
 
+@pytest.mark.long
 def test_file_that_is_named_like_its_student_is_one_question_when_it_changes(grade):
     grade({"coco.py": SOLUTION, "bo/store.py": GOOD}, "Name\nbo")
     answer("ignore")
@@ -327,6 +328,7 @@ def test_two_chapters_cannot_share_a_column(grade):
     assert "which column is 'Lab'?" in said(grade(files, class_list, "--column=Lab", "--column=Lab"))
 
 
+@pytest.mark.long
 def test_reports_go_back_only_to_the_students_that_a_system_can_find(grade):
     worksheet = "A,B,C,Group,Grade,Most\nStudent 1,Ann Lee,,Red,,9\nStudent 2,Bo Roe,,Blue,,9"
     for first, expected in (("Ann Lee_1", ["Ann Lee_1", "Bo Roe_2"]), ("Red_7", ["Red_7"])):
@@ -392,6 +394,7 @@ def test_version_without_a_verdict_could_be_the_best_one(other, corrections, exp
         assert set(points("files.csv", 3).values()) == {"no grade"}
 
 
+@pytest.mark.long
 def test_results_that_are_ours_are_replaced_without_a_copy_and_yours_are_named(grade):
     grade({"ann/store.py": POOR, "bo/store.py": POOR})
     (OUT / "verdicts" / "written.json").unlink()

@@ -138,6 +138,7 @@ def test_file_that_only_speaks_of_a_node_is_no_design(name, text):
     assert not is_design(name, text.encode())
 
 
+@pytest.mark.long
 def test_no_piece_of_a_chapter_is_a_design():
     texts = [of.file(name) for of in loader.chapters().values() for name in (of.piece, "solution.py")]
     assert [path for path in texts if is_design(path.name, path.read_bytes())] == []

@@ -574,6 +574,7 @@ def test_table_that_you_have_changed_is_kept(grade: Any, tmp_path: Path) -> None
     assert (tmp_path / "reports" / "table.1.csv").read_text() == "ann,16\n"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("system", ["canvas", "moodle"])
 def test_an_import_never_deletes_a_grade(system: str, grade: Any, tmp_path: Path) -> None:
     """Both systems delete a grade when they import an empty cell."""
@@ -593,6 +594,7 @@ def test_an_import_never_deletes_a_grade(system: str, grade: Any, tmp_path: Path
     assert "" not in {row[-1] for table in found.values() for row in table}
 
 
+@pytest.mark.long
 def test_a_starter_that_was_handed_in_by_mistake_is_named(grade: Any) -> None:
     files = {"ann/store.py": STORE.starter.read_text(encoding="utf-8"), "bo/store.py": "a = 1 #3"}
     named = "ann: store.py is the starter, with nothing written"

@@ -32,6 +32,7 @@ def test_all_members_get_the_points_of_their_repository(grade, team, folder):
     assert points() == {"Ann Lee": "4", "Ben Okafor": "4", "Cleo Cruz": "2"}
 
 
+@pytest.mark.long
 def test_member_that_is_not_linked_to_your_list_is_a_question(grade):
     files = {"hw-fox7/mydb_1.py": design(4)}
     done = graded(grade, files, "hw-fox7", ben="")
@@ -42,6 +43,7 @@ def test_member_that_is_not_linked_to_your_list_is_a_question(grade):
     assert points() == {"Ann Lee": "4", "Ben Okafor": "4", "Cleo Cruz": "2"}
 
 
+@pytest.mark.long
 def test_your_own_list_can_name_the_repositories(grade):
     listed = "Name,Repository name\nAnn Lee,plums\nBen Okafor,plums\nCleo Cruz,pears\n"
     assert grade({"plums/mydb_1.py": design(4), "pears/mydb_1.py": design(2)}, listed).exit_code == 0
@@ -52,6 +54,7 @@ UPLOADS = {"leeann_101_9001_mydb_1.py": design(4), "cruzcleo_103_9002_mydb_1.py"
 GRADEBOOK = "Student,ID,Section\nAnn Lee,101,A\nBen Okafor,102,A\nCleo Cruz,103,A\n"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("how", ["fill in a cell", "add a line"])
 def test_your_answer_gives_a_canvas_upload_to_a_team(grade, how):
     done = grade(UPLOADS, GRADEBOOK)
@@ -90,12 +93,14 @@ def test_answer_that_names_no_uploader_gives_no_grade(grade, reply, code, text):
     assert (done.exit_code, text in said(done), "Ben Okafor" in points()) == (code, True, False)
 
 
+@pytest.mark.long
 def test_ignore_ends_the_question_about_a_team(grade):
     assert "in a team?" in said(grade(UPLOADS, GRADEBOOK))
     answer("ignore")
     assert "in a team?" not in said(grade(UPLOADS, GRADEBOOK))
 
 
+@pytest.mark.long
 def test_own_upload_counts_instead_of_the_team_s(grade):
     grade(UPLOADS, GRADEBOOK)
     answer("Ann Lee")
@@ -103,6 +108,7 @@ def test_own_upload_counts_instead_of_the_team_s(grade):
     assert (points()["Ben Okafor"], "has an answer for Ben Okafor" in said(done)) == ("1", True)
 
 
+@pytest.mark.long
 def test_only_canvas_students_without_a_grade_are_asked_about(grade):
     folders = {"Ann Lee/mydb_1.py": design(4), "Cleo Cruz/mydb_1.py": design(2)}
     assert "in a team?" not in said(grade(folders, CLASS))

@@ -17,6 +17,7 @@ def values(keys):
     return {keys.model.holdings(node).values(b"cart:42") for node in ("n2", "n3", "n4")}
 
 
+@pytest.mark.long
 def test_keys_alone_make_two_siblings_show_them_and_resolve_them():
     with open_lab(6) as keys:
         assert "O opposite" in keys.press("p")
@@ -43,6 +44,7 @@ def test_ann_keeps_her_context_at_another_server_and_a_saved_script_does_too():
         assert cluster.get("cart:42").value == "milk,bread,eggs"
 
 
+@pytest.mark.long
 def test_a_customer_whose_server_dies_stays_on_their_side():
     with open_lab(5) as keys:
         keys.press("p c V 2 k 2 g")
@@ -120,6 +122,7 @@ def test_an_ok_that_may_surprise_says_what_to_do_or_why(stage, lines, advice):
         assert advice in keys.type(lines[-1])
 
 
+@pytest.mark.long
 def test_a_read_names_the_answers_that_counted_and_a_request_its_own_quorum():
     with open_lab(6, LARGE) as keys:
         assert "N=3 W=3 via n3" in keys.press("W w")
@@ -173,6 +176,7 @@ def test_only_a_count_of_bad_answers_is_red():
     assert [span.text for span in line if span.fg == BAD] == ["1 old"]
 
 
+@pytest.mark.long
 def test_a_tour_gives_no_advice_and_keeps_no_count_while_all_is_well():
     with open_lab(4) as keys:
         screen = keys.press("enter enter enter enter")
@@ -181,6 +185,7 @@ def test_a_tour_gives_no_advice_and_keeps_no_count_while_all_is_well():
     assert "refused" not in screen
 
 
+@pytest.mark.long
 def test_the_count_compares_cp_and_ap_after_the_same_cut():
     with open_lab(2) as keys:
         keys.press("p O")
@@ -190,6 +195,7 @@ def test_the_count_compares_cp_and_ap_after_the_same_cut():
         assert "3 answered (CP: 1) · 0 refused (CP: 2) · 0 old (CP: 0) · 1 lost (CP: 0)" in keys.wait(5000)
 
 
+@pytest.mark.long
 def test_a_stale_read_of_a_chapters_file_is_marked_on_the_card(tmp_path):
     with open_lab(saved(tmp_path, *READS_ONE)) as keys:
         keys.type("show servers")

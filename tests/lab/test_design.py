@@ -247,6 +247,7 @@ def test_picture_of_the_page_has_siblings_and_none_of_our_clocks():
     assert "clocks" not in last
 
 
+@pytest.mark.long
 def test_step_of_mydb_is_never_said_to_be_fuzzed(mine, monkeypatch):
     async def test(pilot, app):
         await until(pilot, app, lambda: app.controls.view().design is not None, "the file's watcher")

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from kvlab.lab.notices import KEPT, STAYS_S, URGENT_S, Notices
 from kvlab.lab.typed_commands import failure_of
 from kvlab.messages import NodeId
@@ -63,6 +65,7 @@ def test_a_warning_stays_long_enough_to_be_read() -> None:
     assert notices.tick(URGENT_S + 1, gossip)
 
 
+@pytest.mark.long
 def test_a_key_that_fails_says_why() -> None:
     with Reader(9) as reader:
         assert failure_of(reader.do("add n6")) == ""

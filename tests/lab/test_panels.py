@@ -12,6 +12,7 @@ from tests.monitor.files import saved
 TITLES = ("╭─ servers", "o clocks", "2 operation ─", "6 code ─")
 
 
+@pytest.mark.long
 def test_a_large_window_has_four_panels_until_you_press_l():
     with open_lab(6, LARGE) as keys:
         assert [title for title in TITLES if title not in keys.screen] == []
@@ -35,6 +36,7 @@ def test_a_small_window_and_a_demo_keep_one_picture_and_say_so():
         assert TITLES[0] not in keys.screen
 
 
+@pytest.mark.long
 def test_a_first_tour_keeps_one_picture_until_you_play_yourself():
     async def test(pilot, app):
         await shows(pilot, app, "(1 of")
@@ -45,6 +47,7 @@ def test_a_first_tour_keeps_one_picture_until_you_play_yourself():
     lab(test, sim(6), size=LARGE, is_first_visit=True)
 
 
+@pytest.mark.long
 def test_all_panels_follow_the_chosen_request():
     with open_lab(6, LARGE) as keys:
         keys.press("w k 2 g")
@@ -63,6 +66,7 @@ def test_all_panels_follow_the_chosen_request():
         assert "This is the last request." in keys.press("right_square_bracket")
 
 
+@pytest.mark.long
 def test_o_goes_through_the_pictures_next_to_the_servers():
     with open_lab(7, LARGE) as keys:
         assert "o gossip" in keys.screen
@@ -91,6 +95,7 @@ def test_a_click_on_a_server_kills_it_in_each_picture(stage, tmp_path):
             assert keys.lines[-1] == f"kill {action.split()[1]}", picture
 
 
+@pytest.mark.long
 def test_the_palette_finds_an_action_by_what_it_does_and_shows_its_key():
     async def test(pilot, app):
         await shows(pilot, app, "(1 of")
@@ -104,6 +109,7 @@ def test_the_palette_finds_an_action_by_what_it_does_and_shows_its_key():
     lab(test, sim(5))
 
 
+@pytest.mark.long
 def test_the_palette_begins_with_actions_that_work_now():
     async def test(pilot, app):
         await shows(pilot, app, "(1 of")
@@ -114,6 +120,7 @@ def test_the_palette_begins_with_actions_that_work_now():
     lab(test, sim(5))
 
 
+@pytest.mark.long
 def test_the_cursor_keys_work_in_a_prompt():
     async def test(pilot, app):
         await shows(pilot, app, "(1 of")

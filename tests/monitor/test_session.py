@@ -94,6 +94,7 @@ def test_the_write_that_ap_overwrites_counts_as_lost_without_a_read():
     assert (sentence, tally.lost) == ("", 1)
 
 
+@pytest.mark.long
 def test_a_sloppy_quorum_may_miss_a_write_during_a_cut():
     lines = (MILK, f"partition {FIRST} cart:42#out | others", "wait 10s", BREAD, READ)
     assert said(8, *lines) == f"{MISSES_BREAD} Chapter 8 may do that during a cut."
@@ -163,6 +164,7 @@ def test_after_lost_events_no_read_is_judged():
     assert (reader.model.tally.old, reader.model.tally.is_complete) == (0, False)
 
 
+@pytest.mark.long
 def test_only_a_command_that_is_a_fault_excuses_a_file(tmp_path):
     stage = saved(tmp_path, *KEEPS_ONE_SIBLING)
     lines = ("put cart:42 milk via n1", "put cart:42 eggs via n2 as ben", "get cart:42")
@@ -183,6 +185,7 @@ def test_errors_count_as_refused_and_an_unknown_write_does_not():
 # -- files ---------------------------------------------------------------------------------------
 
 
+@pytest.mark.long
 def test_a_chapters_file_has_the_promises_of_its_task(tmp_path):
     step, old, new = READS_ONE
     stage = saved(tmp_path, step, old, new)
@@ -192,6 +195,7 @@ def test_a_chapters_file_has_the_promises_of_its_task(tmp_path):
     assert said(stage, "skew n1 +5s", *STALE).endswith("Your file makes no promise with a wrong clock.")
 
 
+@pytest.mark.long
 def test_only_a_wiped_server_that_took_part_excuses_a_file(tmp_path):
     stage, wipe = saved(tmp_path, *READS_ONE), ("kill cart:42#out", "restart cart:42#out empty")
     assert said(stage, MILK, *wipe, *STALE[1:]).endswith("broke its promise.")
@@ -199,6 +203,7 @@ def test_only_a_wiped_server_that_took_part_excuses_a_file(tmp_path):
     assert said(stage, *took_part).endswith("after a server lost its data.")
 
 
+@pytest.mark.long
 def test_any_other_file_has_the_promises_that_it_declares(tmp_path):
     stage = saved(tmp_path, *READS_ONE, name="mine.py")
     own = (f"put cart:42 milk via {FIRST} as ann", CUT, f"put cart:42 bread via {SECOND} as ann")
@@ -210,6 +215,7 @@ def test_any_other_file_has_the_promises_that_it_declares(tmp_path):
     )
 
 
+@pytest.mark.long
 def test_a_file_that_promises_nothing_breaks_nothing(tmp_path):
     saved(tmp_path, *READS_ONE, name="mine.py")
     path = tmp_path / "mine.py"
@@ -219,6 +225,7 @@ def test_a_file_that_promises_nothing_breaks_nothing(tmp_path):
     assert said(declared(path), *STALE).endswith("Your file doesn't promise better.")
 
 
+@pytest.mark.long
 def test_a_lost_sibling_is_found_also_if_values_repeat(tmp_path):
     lines = ("put cart:42 milk via n1", "put cart:42 bread via n1", "put cart:42 milk via n1")
     sentence = said(
@@ -230,6 +237,7 @@ def test_a_lost_sibling_is_found_also_if_values_repeat(tmp_path):
     )
 
 
+@pytest.mark.long
 def test_a_replaced_value_that_comes_back_is_named(tmp_path):
     assert said(
         saved(tmp_path, *FORGETS_THE_CONTEXT),
@@ -258,6 +266,7 @@ def test_a_shop_may_be_old_during_a_cut_and_a_bank_may_not(tmp_path):
     )
 
 
+@pytest.mark.long
 def test_chapter_8_may_only_miss_a_write_because_of_a_fault(tmp_path):
     stage = saved(tmp_path, 8, *KEEPS_ONE_SIBLING[1:])
     lines = ("put cart:42 milk via n1", "put cart:42 eggs via n2 as ben", "get cart:42")
@@ -308,6 +317,7 @@ def test_a_value_that_events_shorten_is_never_called_lost():
     assert (tally.old, tally.lost) == (1, 0)
 
 
+@pytest.mark.long
 def test_a_write_after_a_long_calm_still_gets_time_to_spread(tmp_path):
     puts_off = "self.spawn(self.later, key, value)\n\n    async def later(self, key, value):\n        "
     edit = "await self.ask(W,", f"{puts_off}await self.sleep(5000)\n        await self.ask(W,"

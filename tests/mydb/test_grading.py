@@ -41,6 +41,7 @@ MIXED = {
 }
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("options", [(), BOTH])
 def test_each_student_gets_points_for_what_they_have_written(grade, options):
     done, most = grade(MIXED, "", "--json", *options), mydb(3).points
@@ -51,6 +52,7 @@ def test_each_student_gets_points_for_what_they_have_written(grade, options):
     assert "missing" not in (OUT / "feedback/Ben Roe.gradescope.json").read_text()
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("key", "question", "note"),
     [("3", "Ben Roe/mydb/mydb-3/mydb_3.py", "mydb_3.py"), ("mydb-3", "Ann Lee/ring.py", "ring.py")],
@@ -63,6 +65,7 @@ def test_work_of_the_other_way_is_a_question_and_next_to_other_work_a_note(grade
     assert grade(MIXED, "", *only(key)).exit_code == 0
 
 
+@pytest.mark.long
 def test_student_whose_only_file_you_ignore_keeps_a_note(grade):
     files = {"Ann Lee/mydb_5.py": design(8), "Ben Roe/mydb_4.py": design(7)}
     listed = "name\nAnn Lee\nBen Roe\nCy Doe\n"
@@ -72,6 +75,7 @@ def test_student_whose_only_file_you_ignore_keeps_a_note(grade):
     assert points(place=-1) == {"Ben Roe": "has an upload, but your answer about it is `ignore`"}
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("idea", "is_said"), [(("check_7",), True), (("check_0",), False)])
 def test_report_says_at_its_top_why_checks_that_pass_earn_nothing(grade, monkeypatch, idea, is_said):
     monkeypatch.setattr(batch, "check_piece", lambda *both, **_: replace(checked(*both), idea=idea))
@@ -85,6 +89,7 @@ def canvas(column):
     return f"Student,ID,Section,{column}\n    Points Possible,,,10\n{students}"
 
 
+@pytest.mark.long
 def test_shared_column_gets_the_larger_share(grade):
     assert grade(MIXED, canvas("Lab 3 (7)"), *BOTH, "--column", "Lab 3", "--column", "Lab 3").exit_code == 0
     assert [row[3:] for row in rows(OUT / "canvas.csv")] == [["Lab 3 (7)"], *[["10"]] * 4]
@@ -111,6 +116,7 @@ def test_name_says_the_chapter_also_if_the_functions_are_those_of_a_piece(grade,
     assert scores(grade({f"ann/{name}": design(2, functions)}, "", "--json")) == {"ann": {"mydb-5": 2}}
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("name", ["ann/mydb.py", "ann_mydb.py", "ann/mine.py", "ann_10123_7654321_mydb-5.py"])
 def test_only_chapter_takes_a_file_without_a_certain_one(grade, name):
     assert scores(grade({name: design(2)}, "", "--json", *only("mydb-5"))) == {"ann": {"mydb-5": 2}}
@@ -145,6 +151,7 @@ def test_our_file_next_to_the_student_s_earns_nothing(grade, name, options):
     assert "another version" not in points("files.csv", 3).values()
 
 
+@pytest.mark.long
 def test_zip_of_a_workspace_has_all_steps_of_one_student(grade):
     work = {f"kv/mydb/mydb-{number}/mydb_{number}.py": design(2) for number in (1, 2)}
     done = grade({"ann.zip": packed(work)}, "", "--chapter", "mydb")
@@ -188,6 +195,7 @@ def test_finale_s_step_counts_only_if_it_is_named(grade, name, options):
     assert (done.exit_code, scores(done)) == (0, {"ann": graded})
 
 
+@pytest.mark.long
 def test_correction_with_only_the_chapter_s_number_is_a_question(grade):
     OUT.mkdir()
     (OUT / "corrections.csv").write_text("ann,3,5,Ill\n")

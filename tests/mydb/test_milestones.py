@@ -45,6 +45,7 @@ def test_margins_of_the_source_count_the_milestones_of_the_task(step):
             )
 
 
+@pytest.mark.long
 @each(PLACES)
 def test_milestone_is_small(step, number):
     milestone = task(step).milestones[number - 1]
@@ -59,6 +60,7 @@ def test_milestone_is_small(step, number):
         assert not milestone.example
 
 
+@pytest.mark.long
 @each(PLACES)
 def test_last_tip_has_the_lines_of_its_milestone_and_no_others(step, number):
     milestone = task(step).milestones[number - 1]
@@ -73,6 +75,7 @@ def test_last_tip_has_the_lines_of_its_milestone_and_no_others(step, number):
         assert {one.id for one in constants} == {one.id for one in constants if type(one.ctx) is ast.Store}
 
 
+@pytest.mark.long
 @each(PLACES)
 def test_words_assume_none_of_our_names(step, number):
     milestone = task(step).milestones[number - 1]

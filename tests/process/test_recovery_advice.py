@@ -261,6 +261,7 @@ def test_kvlab_takes_no_side_between_two_clusters_with_as_many_files(case: Case,
     assert read(case.folder, stage)[0] == {b"tuesday"}
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("stage", [5])
 def test_file_of_another_stage_is_named_in_place_of_advice_to_start_that_stage(case: Case, history) -> None:
     erase(case.folder / "n1.sqlite")

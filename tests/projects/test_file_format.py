@@ -52,6 +52,7 @@ def test_letter_has_each_number_that_a_check_demands(project: Project) -> None:
     assert len(project.hints) == 3
 
 
+@pytest.mark.long
 def test_each_trial_is_in_a_project_and_in_the_manual() -> None:
     checks = [check for name in (*projects(), *CASES) for check in find(name).checks]
     assert {trial for check in checks for trial in (check.trial, *check.also)} == {*CheckKind}
@@ -61,6 +62,7 @@ def test_each_trial_is_in_a_project_and_in_the_manual() -> None:
     assert [name for name in names if not re.search(rf"`(\[\[)?{name}(\]\])?`", manual)] == []
 
 
+@pytest.mark.long
 def test_changed_number_changes_the_letter_and_the_check(tmp_path: Path) -> None:
     project = find(str(copy(tmp_path, "answer_ms = 100", "answer_ms = 1")))
     assert (project.name, project.points) == ("mine", 11)

@@ -61,6 +61,7 @@ def test_lost_sibling_fails_the_scenario_and_the_random_runs(project, tmp_path):
     assert failed["anything"].violation.promise == "all-siblings"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("setting", "mistake", "said"),
     [

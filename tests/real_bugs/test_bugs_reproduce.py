@@ -34,6 +34,7 @@ def test_proof_breaks_a_promise_of_its_wrong_design(wrong):
         assert report.history[-1].outcome != "ok", "without a check, a proof ends in a request that fails"
 
 
+@pytest.mark.long
 @each_bug
 def test_same_scenario_passes_with_the_right_design(wrong):
     assert why(played(wrong, right_twin(wrong))) == ""

@@ -106,6 +106,7 @@ def test_each_name_that_a_disk_can_have_in_it_still_opens(tmp_path: Path) -> Non
     assert world.run(body()) == dict.fromkeys(names, (b"whole",))
 
 
+@pytest.mark.long
 def test_design_that_uses_all_of_node_runs_to_its_end(capsys: pytest.CaptureFixture[str]) -> None:
     unpack("designs", "ac4810b7")
     runpy.run_path("use_designs.py")

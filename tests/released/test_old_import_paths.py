@@ -11,6 +11,7 @@ from kvlab.moved import MOVED
 from tests.released.freeze import promised
 
 
+@pytest.mark.long
 def test_each_released_path_still_imports():
     """The list is the release's, so a lost row of `MOVED` fails. test_api_and_formats.py has the names."""
     assert [path for path in promised("modules") if not (path in sys.modules or find_spec(path))] == []

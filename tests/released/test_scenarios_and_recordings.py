@@ -80,6 +80,7 @@ def test_scenario_with_an_error_that_is_gone_says_what_happens_now(tmp_path: Pat
     assert "InDoubt no longer exists: the node returns its copy" in done.output
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("version", "name"), recordings())
 def test_recording_plays_to_its_end(version: str, name: str, tmp_path: Path) -> None:
     path = unpacked("recordings", version, name, tmp_path)

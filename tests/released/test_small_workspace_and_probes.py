@@ -81,6 +81,7 @@ def test_download_of_the_site_brings_all_that_the_browser_had(monkeypatch):
     assert text_of("mydb/mydb-grows/mydb_grows.1.bak") == earlier["text"]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("name", THEN["recordings"])
 def test_recording_of_a_design_keeps_each_field_of_each_event(name):
     unpack("recordings")

@@ -144,6 +144,7 @@ def test_json_has_one_object_per_line(scenario: Path) -> None:
     assert lines[-1]["line"] == 4
 
 
+@pytest.mark.long
 def test_same_seed_prints_exactly_the_same_run(scenario: Path) -> None:
     scenario.write_text("cluster stage=4\nload 100/s for 1s\nget key:1\n")
     first, again, other = (kvlab_run(scenario, "--world", "sim", "--seed", seed).stdout for seed in "112")

@@ -319,6 +319,7 @@ def test_a_suspected_node_has_not_failed() -> None:
     run(body)
 
 
+@pytest.mark.long
 def test_the_same_seed_gives_the_same_gossip() -> None:
     async def body(world: SimWorld) -> tuple[int, float]:
         await world.sleep(3)

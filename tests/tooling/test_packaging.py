@@ -34,6 +34,7 @@ def project() -> dict[str, Any]:
     return tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))
 
 
+@pytest.mark.long
 def test_mypy_checks_every_folder_with_python() -> None:
     folders = {path.relative_to(ROOT).parts[0] for path in ROOT.glob("[a-z]*/**/*.py")}
     assert folders - {"build", "chapters", "docs", "site", "tests"} == set(project()["tool"]["mypy"]["files"])

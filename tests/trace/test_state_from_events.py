@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -67,6 +68,7 @@ def test_a_failed_line_replaces_the_line_in_the_log() -> None:
     assert list(model_of(lines).log) == [lines[0], lines[2]]
 
 
+@pytest.mark.long
 @given(st.permutations(put()[1:]))
 def test_the_order_of_arrival_does_not_matter(events: list[AnyEvent]) -> None:
     operation = model_of(births(), events).operations[OpId("n1.0.1")]
@@ -75,6 +77,7 @@ def test_the_order_of_arrival_does_not_matter(events: list[AnyEvent]) -> None:
     assert not model_of(births(), events).in_flight
 
 
+@pytest.mark.long
 @given(st.lists(st.sampled_from(births() + put() + death("n3", 302) + put("n1.0.2", 302)), max_size=40))
 def test_the_model_survives_missing_and_repeated_events(events: list[AnyEvent]) -> None:
     model = model_of(events)

@@ -28,6 +28,7 @@ def closed():
     ask("close")
 
 
+@pytest.mark.long
 def test_only_the_winning_choice_brings_a_scenario_and_it_passes_as_a_typed_one(tmp_path):
     ask("open", number=5)
     *before, last = [ask("choose", offer=offer) for offer in way_to_win(5)]
@@ -141,6 +142,7 @@ def test_a_case_begins_with_the_film_of_an_attack():
     assert ask("choose", offer="last")["view"]["phase"] == "failed"
 
 
+@pytest.mark.long
 def test_a_checkpoint_brings_the_game_back_and_does_not_win_again():
     won = ask("open", number=2, choices=way_to_win(2))
     for moves in [], won["moves"]:
@@ -170,6 +172,7 @@ def test_no_link_changes_the_players_own_game():
     assert link(moves=own["moves"]) == own
 
 
+@pytest.mark.long
 def test_a_link_plays_for_a_player_with_the_same_win_and_our_solution_is_no_link():
     won = ask("open", number=2, moves=moves_to_win(2))
     link = partial(ask, "open", number=2, shared=True, moves=won["moves"])

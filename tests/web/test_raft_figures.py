@@ -101,6 +101,7 @@ def test_a_payment_on_two_of_three_servers_is_erased() -> None:
     assert reader.phones() == [("✓ just read", 0), ("✓ paid $70", 70)]
 
 
+@pytest.mark.long
 def test_an_entry_of_the_leaders_own_term_saves_the_payment() -> None:
     reader = Reader("pencil_and_ink").ask("turn", on=True).does(STEP, STEP, STEP)
     assert reader.payments("n1") == [("Ann $60", "ink")]

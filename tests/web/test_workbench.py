@@ -29,6 +29,7 @@ def said(scene):
     return " ".join(one["text"] for one in scene["said"])
 
 
+@pytest.mark.long
 def test_cut_gives_two_primaries_and_loses_the_eggs():
     ask("two_primaries", "begin")
     cut = act("two_primaries", do="cut", cables=CABLES)
@@ -98,6 +99,7 @@ def fuzzed(old, new):
     return ask("workbench", "fuzz", seed=1)["run"]
 
 
+@pytest.mark.long
 def test_failure_that_the_fuzzer_finds_is_drawn_with_its_line():
     run = fuzzed('self.call("n1", self.read, key)', "self.read(key)")
     assert "linearizable" in run["headline"]
@@ -164,6 +166,7 @@ def test_bad_day_marks_the_line_of_a_crash_and_shows_prints():
     assert [line["text"] for line in found["printed"]["lines"]] == ["cart:42"]
 
 
+@pytest.mark.long
 def test_bad_day_that_passes_shows_prints():
     found = day(1, "chapter_3", "self.store[key] = value", "print('kept'); self.store[key] = value")
     assert {line["text"] for line in found["printed"]["lines"]} == {"kept"}

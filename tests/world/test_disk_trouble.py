@@ -98,6 +98,7 @@ async def write_without_n3(world):
         assert (await world.put(key, b"milk")).outcome is Outcome.OK
 
 
+@pytest.mark.long
 def test_hints_still_reach_their_owners_if_a_disk_was_full_when_the_ring_changed():
     told = []
     world = cluster(8, told)
@@ -132,6 +133,7 @@ def refuse_hints(keep):
     return refusing
 
 
+@pytest.mark.long
 def test_hints_reach_the_new_owners_if_their_keepers_were_killed_right_after_the_ring_changed():
     world = cluster(8, hint_ttl_ms=5000)
 

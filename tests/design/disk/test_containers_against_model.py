@@ -305,6 +305,7 @@ def test_a_change_happens_completely_or_not_at_all_at_whichever_line_it_is_inter
     assert at > 10
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     "line",
     [

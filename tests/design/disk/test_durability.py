@@ -213,6 +213,7 @@ def test_a_write_packs_no_more_however_many_rows_share_a_ballot(start, frozen, w
     assert 0 < int(cluster.get("k").value) <= packs
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("first", "later"),
     [

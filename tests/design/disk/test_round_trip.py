@@ -206,6 +206,7 @@ def test_a_value_comes_back_as_it_was(start, first, question, expected):
     assert restarted(cluster).get(question).value == expected
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("value", "why"),
     [

@@ -74,6 +74,7 @@ SWAP = "    term: int\n    value: str\n", "    value: str\n    term: int\n"
 BETWEEN = "    value: str\n", "    index: int\n    value: str\n"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("before", "value", "after", "expected"),
     [

@@ -67,6 +67,7 @@ def test_card_with_a_cache_says_that_it_is_the_store_that_is_empty():
     assert "▲ cache  empty store" in "".join(draw(guided("stale-cache")[5]).canvas.text())
 
 
+@pytest.mark.long
 def test_before_the_first_move_a_low_window_begins_at_put_and_a_high_one_at_the_top():
     view = guided("stale-cache")[0]
     assert [draw(view, size).code_top for size in (SMALLEST, (120, 40))] == [19, 0]

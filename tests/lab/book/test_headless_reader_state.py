@@ -211,6 +211,7 @@ def test_the_exercise_offers_what_fits_the_verdict(
     reader.gets(found, look)
 
 
+@pytest.mark.long
 def test_a_piece_that_passes_leads_on(reader: Reader) -> None:
     async def go_on() -> None:
         assert reader.link("Next: Repair") == GoOn(Stop(1, Step.BUILD), Stop(1, Step.REPAIR))
@@ -433,6 +434,7 @@ def design(*checks: Check, **more: Any) -> PieceVerdict:
     return PieceVerdict("too-big", "Too big", "too_big.py", 1, checks, **more)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("found", "parts"),
     [
@@ -457,6 +459,7 @@ def test_a_project_offers_what_fits_the_verdict(
     designer.gets(found, look)
 
 
+@pytest.mark.long
 def test_all_checks_of_a_project_run_once_and_say_how_far_they_are(designer: Reader) -> None:
     seen = threading.Event()
 
@@ -650,6 +653,7 @@ def test_predict_counts_once_all_questions_are_answered(reader: Reader) -> None:
     assert reader.mine.done()[1, "predict"] == "2/5"
 
 
+@pytest.mark.long
 def test_the_contents_begin_at_your_section_and_lead_to_another(reader: Reader) -> None:
     async def jump() -> None:
         lesson = reader.context.page
@@ -666,6 +670,7 @@ def test_the_contents_begin_at_your_section_and_lead_to_another(reader: Reader) 
     reader(LessonPage, jump)
 
 
+@pytest.mark.long
 def test_a_guess_whose_question_has_changed_is_asked_again(reader: Reader) -> None:
     async def look() -> None:
         assert "Watch it again" not in reader.text

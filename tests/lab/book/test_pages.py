@@ -119,6 +119,7 @@ def test_a_wide_table_is_cut_between_its_columns_and_repeats_its_names() -> None
     ]  # fmt: skip
 
 
+@pytest.mark.long
 def test_down_alone_reaches_every_button_and_the_end() -> None:
     viewport, seen = Viewport(), set()
     viewport.show(lay_out(markdown.read(chapter(5).file("lesson.md")), 77, Theme()), 22)
@@ -129,6 +130,7 @@ def test_down_alone_reaches_every_button_and_the_end() -> None:
     assert viewport.top == viewport.top_max
 
 
+@pytest.mark.long
 def test_another_width_keeps_your_place() -> None:
     blocks, viewport = markdown.read(chapter(1).file("lesson.md")), Viewport(block=20)
     for width in (77, 53, 96):

@@ -269,6 +269,7 @@ def test_a_lost_message_whose_row_is_cut_is_judged_by_what_is_left():
         assert objection(reader.facts, lost.replace(true, lie, 1), tab_oracle.CLAUSES).startswith("false")
 
 
+@pytest.mark.long
 def test_a_coordinator_that_repairs_itself_after_a_read_has_not_answered_last():
     lines = ["partition n3 | n1 n2", "put cart:42 milk via n3 w=1", "heal", "slow n3 10ms"]
     with Skeptic(6, nodes=3) as reader:

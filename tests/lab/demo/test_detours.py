@@ -15,6 +15,7 @@ from tests.lab.keyboard import open_demo
 DETOURS = ("w", "w", "g", "g", "c", "p", "O", "h", "W", "R", "k {}", "r {}", "V {}", "D {}")
 
 
+@pytest.mark.long
 def test_the_labs_caption_replaces_a_headline_that_may_be_false():
     with open_demo(2) as keys:
         assert "The cable to n1 is cut" in keys.press("right right right")
@@ -33,6 +34,7 @@ def test_an_open_question_stays_during_a_detour_and_a_picture_is_none():
     assert "Can she here?" in screen
 
 
+@pytest.mark.long
 def test_the_read_that_goes_back_in_time_is_not_blamed_on_the_clock():
     with open_demo(5) as keys:
         assert "Butter: back in time!" in keys.press("j 1 1 right")
@@ -47,6 +49,7 @@ def test_a_long_notice_takes_the_room_of_the_next_key():
         assert "the network has no two sides." in keys.press("O")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("chapter", [6, 8])
 def test_ann_goes_on_with_the_context_of_the_script(chapter):
     with open_demo(chapter) as keys:
@@ -57,11 +60,13 @@ def test_ann_goes_on_with_the_context_of_the_script(chapter):
         }
 
 
+@pytest.mark.long
 def test_a_step_starts_over_if_ben_has_seen_more_than_it_says():
     with open_demo(6) as keys:
         assert "Both. Ben hadn't seen the milk." in keys.press("c g right right")
 
 
+@pytest.mark.long
 def test_the_customers_keys_wait_for_a_step_that_runs():
     with open_demo(2) as keys:
         keys.press("right right")
@@ -70,6 +75,7 @@ def test_the_customers_keys_wait_for_a_step_that_runs():
     assert "This step failed" not in screen
 
 
+@pytest.mark.long
 def test_the_steps_have_titles_and_no_answers():
     with open_demo(2) as keys:
         screen = keys.press("j")
@@ -78,6 +84,7 @@ def test_the_steps_have_titles_and_no_answers():
         assert "4 of 12" in keys.click("Both sides")
 
 
+@pytest.mark.long
 def test_no_arrow_leaves_a_dead_server():
     with open_demo(7) as keys:
         sender = senders_of_arrows(keys.press("right right right right"))[0]
@@ -91,6 +98,7 @@ def senders_of_arrows(screen):
     return [number for number, edge in zip((1, 2, 4, 5), edges, strict=True) if "┬" in edge]
 
 
+@pytest.mark.long
 def test_two_siblings_in_large_letters_stand_apart():
     with open_demo(6, (200, 50)) as keys:
         assert (
@@ -142,6 +150,7 @@ def hold_against_the_events(keys):
     assert not objection(facts, sentence), keys.lines
 
 
+@pytest.mark.long
 def test_a_demo_does_not_compare_the_counts_of_two_different_scripts():
     with open_demo(2) as keys:
         assert "5 answered · 0 refused" in keys.press("j 1 0 right w")

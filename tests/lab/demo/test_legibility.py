@@ -131,6 +131,7 @@ def test_demo_6_shows_its_clocks_large(words, values, counts, verdict):
     assert verdict in "\n".join(rows)
 
 
+@pytest.mark.long
 def test_a_card_never_shows_only_a_part_of_a_clock():
     turns = [f"{line} via n{n}" for n in (2, 3, 4) for line in ("get cart:42", "put cart:42 bread")]
     rows = drawn(scene_of(filmed(6, *turns, nodes=4)[0]))
@@ -149,6 +150,7 @@ def clocks_after(*lines, stage=6):
     return scene_of(filmed(stage, *lines, "show clocks")[0])
 
 
+@pytest.mark.long
 def test_the_large_clocks_show_a_gap_and_what_you_have_just_done():
     lines = "put cart:42 milk via n3", "get cart:42 as ben", "put cart:42 bread via n3"
     rows = drawn(clocks_after(*lines, "kill n1", "cut from n5 to n2", "put cart:42 eggs via n3 as ben"))

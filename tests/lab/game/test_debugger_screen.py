@@ -58,6 +58,7 @@ def test_each_screen_has_its_current_line_and_the_way_out(tmp_path, size, ascii_
         session.do(random.choice([offer.id for offer in debugging.offers if offer.enabled]))
 
 
+@pytest.mark.long
 def test_first_screen_tells_the_failure_once_and_has_the_values_and_the_keys(tmp_path):
     view = Session(tmp_path).event().view
     rows = screen(view)
@@ -78,6 +79,7 @@ def test_headline_and_event_keep_the_spaces_of_a_value(tmp_path):
     assert "'a  b'" in "".join(screen(session.event().view)[-5:])
 
 
+@pytest.mark.long
 def test_removed_server_is_not_called_dead(tmp_path):
     owners = "@kvlab.replicas\n    def owners(self, key):\n        return self.nodes"
     view = (
@@ -92,12 +94,14 @@ def test_removed_server_is_not_called_dead(tmp_path):
     assert any("n3 removed" in row for row in screen(view))
 
 
+@pytest.mark.long
 def test_long_line_of_code_is_not_cut(tmp_path):
     session = Session(tmp_path, {"return found": f"return found{' or None' * 20} or 'end'"}).event()
     assert "".join(screen(session.view)).count("None") >= 20
     assert "'end'" in "".join(screen(session.view))
 
 
+@pytest.mark.long
 def test_tiny_window_still_draws(tmp_path):
     session = Session(tmp_path)
     for command in ("variables", "close", "methods", "close", "diagram"):
@@ -137,6 +141,7 @@ def test_keys_and_clicks_step_choose_and_scroll(tmp_path):
     asyncio.run(run())
 
 
+@pytest.mark.long
 def test_plain_text_follows_a_message_and_lists_variables(tmp_path):
     session, out = Session(tmp_path).event(), io.StringIO()
     play_plain(session.play, io.StringIO("m\n2\n1\nj\ni\n1\nv\nb\nb\n9\nq\n"), out)

@@ -63,6 +63,7 @@ def test_tokens_and_carts_stand_in_the_order_of_the_ring(number, size):
         assert around_the_ring(view, size, "Ann|Ben") == owners
 
 
+@pytest.mark.long
 def test_the_walk_and_the_carts_stay_hidden_until_the_end():
     *playing, won = solved_views(4)
     for view in playing:
@@ -78,6 +79,7 @@ def test_the_walk_and_the_carts_stay_hidden_until_the_end():
 # -- quorums, clocks and hints -------------------------------------------------------------------
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("second", [False, True])
 def test_a_replica_is_marked_in_the_row_for_which_it_has_counted(second):
     for view in solved_views(5, second):
@@ -93,6 +95,7 @@ def test_a_replica_is_marked_in_the_row_for_which_it_has_counted(second):
     assert "in both: none" in "".join(board_of(solved_views(5)[-1]))
 
 
+@pytest.mark.long
 def test_each_count_of_a_clock_is_on_the_screen_with_its_sign():
     for view in solved_views(6):
         clocks, screen = view.picture.sketch, "\n".join(board_of(view))
@@ -111,6 +114,7 @@ def test_the_clocks_are_larger_than_the_carts():
         assert not is_large("milk", drawn)
 
 
+@pytest.mark.long
 def test_an_arrow_leads_from_each_hint_to_its_replica():
     view = solved_views(8)[-1]
     rows, hints = board_of(view), view.picture.sketch

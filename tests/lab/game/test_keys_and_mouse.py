@@ -201,6 +201,7 @@ def test_q_ends_the_game():
     game(1, play)
 
 
+@pytest.mark.long
 def test_the_arrows_choose_and_enter_does_it():
     async def play(pilot, app):
         for key, chosen in [("down", 2), ("down", 1), ("up", 2)]:
@@ -271,6 +272,7 @@ def test_a_hash_is_chosen_by_a_letter_by_the_arrows_or_by_a_click():
     game(9, play)
 
 
+@pytest.mark.long
 def test_only_the_left_button_makes_a_move():
     async def play(pilot, app):
         [y] = [y for y, row in enumerate(text(app).splitlines()) if "▶ 1 " in row]
@@ -294,6 +296,7 @@ def test_a_double_click_does_not_choose_what_its_first_click_has_put_there():
     game(1, play)
 
 
+@pytest.mark.long
 def test_the_game_follows_the_size_of_its_window():
     async def play(pilot, app):
         await pilot.resize_terminal(40, 10)

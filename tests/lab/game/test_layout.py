@@ -119,6 +119,7 @@ def test_a_letter_stands_below_its_server_with_the_key_of_its_offer():
     assert drawn.offer_at(0, 0) == ""
 
 
+@pytest.mark.long
 def test_the_cache_is_large_and_the_word_empty_never_is():
     view = solved_views("stale-cache")[-1]
     assert [card.values for card in view.picture.servers] == [("bread",), (), ()]
@@ -160,6 +161,7 @@ def test_only_the_letter_that_enter_would_choose_is_marked():
     assert marked == [f" from {letter.sender} ", f" {label} "]
 
 
+@pytest.mark.long
 def test_large_letters_have_their_notes_below_them():
     view = solved_views(10)[0]
     card = view.picture.servers[0]

@@ -135,6 +135,7 @@ def test_a_step_back_waits_for_you():
     assert done.stdout.count("1. Next step") == 3
 
 
+@pytest.mark.long
 def test_the_last_level_has_no_next_one():
     last = max(chapters())
     assert "Next level" not in kvlab("break", last, "--play", typed=[*digits(last), "1"]).stdout

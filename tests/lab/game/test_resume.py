@@ -89,6 +89,7 @@ def test_each_level_of_a_chapter_leads_back_to_the_other_half_played_one(window)
     assert after(levels, SECOND_LEVEL).notice == RESUMED
 
 
+@pytest.mark.long
 def test_a_win_is_saved_again_only_if_that_has_failed(window, mine):
     file = mine.chapter_folder(exercise(1)) / "break.scenario"
     file.unlink()

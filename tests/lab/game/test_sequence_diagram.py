@@ -43,11 +43,13 @@ def test_picture_has_arrows_copies_the_kill_and_the_current_event(tmp_path):
     assert drawn(Session(tmp_path).event("is killed").view, 40) == PICTURE.splitlines()[1:]
 
 
+@pytest.mark.long
 def test_terminal_steps_through_the_rows_of_the_site(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     assert [view.debugging.frame.said for view in Session(tmp_path).events()] == Run.of().sentences
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("width", [40, 78])
 def test_small_window_keeps_the_current_event_and_the_kill_in_view(tmp_path, width):
     for view in Session(tmp_path, lines=STALE.replace("milk", "牛奶" * 30)).events():
@@ -56,6 +58,7 @@ def test_small_window_keeps_the_current_event_and_the_kill_in_view(tmp_path, wid
         assert sum("n3 is killed" in row for row in rows) == 1
 
 
+@pytest.mark.long
 def test_server_has_the_label_that_it_shows(tmp_path):
     session = Session(tmp_path, {"found = None": "found = self.show('leader')"}).event()
     assert "n1 leader" in drawn(session.view, 40)[0]
@@ -68,6 +71,7 @@ def test_scrolling_stops_at_both_ends(tmp_path):
     assert drawn(view, len(whole)) == whole
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("size", "has_both"), [((80, 24), False), ((120, 40), True)])
 def test_tall_window_has_the_diagram_above_the_code(tmp_path, size, has_both):
     canvas = compose(Session(tmp_path).event().view, size, Theme(ascii=True), Focus()).canvas
@@ -75,6 +79,7 @@ def test_tall_window_has_the_diagram_above_the_code(tmp_path, size, has_both):
     assert ("return found" in text, "[bread]" in text, "?" in text) == (True, has_both, False)
 
 
+@pytest.mark.long
 def test_plain_text_lists_the_events_once_and_marks_the_current_one(tmp_path):
     play_plain(Session(tmp_path).event("is killed").play, io.StringIO("d\nl\nd\n"), out := io.StringIO())
     first, events, step, code, _ = " ".join(out.getvalue().split()).split("Your choice:")

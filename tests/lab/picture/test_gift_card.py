@@ -40,6 +40,7 @@ def watched(name, code=None):
     return asyncio.run(run())
 
 
+@pytest.mark.long
 def test_the_obvious_commit_rule_ends_with_130_paid(tmp_path):
     piece = tmp_path / "raft.py"
     piece.write_text((CHAPTERS / "10_leader/solution.py").read_text("utf-8") + OBVIOUS_RULE, "utf-8")
@@ -66,10 +67,12 @@ def test_a_scenario_shows_what_its_lesson_says_was_paid(name, totals):
     assert max(seen) == max(totals)
 
 
+@pytest.mark.long
 def test_a_number_under_another_key_is_no_money():
     assert "spent" not in picture(10, "put likes 100", "put likes 40 if 100", nodes=3)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("amount", [100, 120])
 def test_writing_as_much_or_more_is_no_payment(amount):
     assert "spent" not in picture(10, "put card:7 100", f"put card:7 {amount}", nodes=3)

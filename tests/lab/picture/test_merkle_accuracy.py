@@ -320,6 +320,7 @@ def test_each_mark_agrees_with_the_stores_and_the_messages(seed, exchanges):
     assert nodes > 3 or largest[0].keys >= 300
 
 
+@pytest.mark.long
 def test_the_way_down_can_end_while_other_buckets_still_differ(exchanges):
     """A write arrives between two levels. Then the picture has only counts for the levels below."""
     with Reader(9, nodes=3, hints=False, antientropy=False) as reader:

@@ -164,6 +164,7 @@ def test_a_level_or_a_case(level, second):
             draw(view, size)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("name", ["written", "past-sim"])
 def test_a_long_title_leaves_room_for_the_badge(name):
     view = replace(SCENES[name], title=TITLE)

@@ -94,6 +94,7 @@ def test_stage_1_shows_what_expired_and_what_was_evicted():
     assert re.search(r" a +x+… +evicted", shown)
 
 
+@pytest.mark.long
 def test_stage_2_shows_the_write_that_was_lost_to_a_later_one():
     cut = "partition n1 n2 | n3", "wait 2s", BREAD, "put cart:42 milk,eggs via n3 as ben"
     shown = picture(2, MILK, *cut, "heal", "wait 3s", choice="ap")
@@ -112,6 +113,7 @@ def test_a_tombstone_is_not_an_empty_card():
     assert (shown.count("deleted  "), shown.count("a tombstone"), shown.count("empty")) == (4, 2, 0)
 
 
+@pytest.mark.long
 def test_stage_3_counts_the_keys_that_move():
     film, _ = filmed(3, "load 200/s for 1s reads=0% keys=60", "add n6")
     scene = scene_of(film)
@@ -150,6 +152,7 @@ def test_stage_5_shows_timestamps_and_a_wrong_clock():
     assert len(set(re.findall(r"written (\d\d:\d\d:\d\d)", shown))) == 1
 
 
+@pytest.mark.long
 def test_stage_7_counts_the_servers_that_are_sure_and_no_cable_tells_a_belief():
     seen = frames(7, "kill n3", "wait 4s")
     counts = [int(found[1]) for frame in seen if (found := re.search(r"is dead: \S+ (\d) of 4", frame))]
@@ -208,6 +211,7 @@ def test_a_narrow_log_counts_the_items_of_a_cart():
     assert picture(10, *BANK, BREAD, "wait 1s").count("3  2 items") == 5
 
 
+@pytest.mark.long
 def test_stage_10_counts_only_the_payment_that_went_through():
     shown = picture(10, *BANK, "put card:7 $40 if $100", "put card:7 $30 if $100 as ben", "wait 1s", nodes=3)
     assert "$60 of $100 spent" in shown

@@ -295,6 +295,7 @@ def test_the_key_gets_its_hash_then_lands_and_then_walks_to_its_server():
     assert [arrived for *_, arrived in steps].count(True) == 1
 
 
+@pytest.mark.long
 def test_a_new_server_takes_one_arc_and_its_keys_have_names():
     seen = words(MILK, SIXTY, "show ring", "add n6", vnodes=1)
     assert "n6 joins, and takes the bright arc." in seen
@@ -303,6 +304,7 @@ def test_a_new_server_takes_one_arc_and_its_keys_have_names():
     assert "56 keys stay" in seen
 
 
+@pytest.mark.long
 def test_the_new_token_is_there_before_its_keys_travel():
     seen = []
 
@@ -339,6 +341,7 @@ def test_the_ring_shows_what_the_reader_has_just_done(line, seen):
     assert seen in words(MILK, "show ring part=shares", line)
 
 
+@pytest.mark.long
 def test_the_ring_does_not_follow_the_requests_of_a_load():
     parts = set()
     with Reader(3) as reader:
@@ -353,6 +356,7 @@ def test_the_ring_does_not_follow_the_requests_of_a_load():
     assert parts == {"shares"}
 
 
+@pytest.mark.long
 def test_a_join_that_was_aborted_moves_no_key():
     seen = words(SIXTY, "show ring part=moves", "kill n4", "add n6", careless=True)
     assert "if a server joins?" in seen

@@ -124,6 +124,7 @@ def test_the_clocks_of_all_siblings_merge_into_what_the_replica_stores(seed):
 FOUR = [f"put p {value} as c{n} via n{n}" for n, value in enumerate(("ham", "corn", "figs", "tuna"), 1)]
 
 
+@pytest.mark.long
 def test_four_siblings_are_all_shown_or_the_verdict_counts_them():
     assert picture(6, *FOUR, "show clocks").count("✓ stays") == 4
     for tight in (picture(6, *FOUR), picture(6, *FOUR, "show clocks", size=(60, 19))):
@@ -131,6 +132,7 @@ def test_four_siblings_are_all_shown_or_the_verdict_counts_them():
         assert "3 of 4 siblings shown" in tight
 
 
+@pytest.mark.long
 def test_a_version_that_replaces_four_does_not_say_both():
     merge = *FOUR, "get p", "put p all"
     assert "dominates 4, 2 shown" in picture(6, *merge)

@@ -147,6 +147,7 @@ def test_lab_offers_them_after_a_pass_and_plays_the_changed_file(mine, asked):
     assert mine.piece(mydb(1)).read_text() == OURS
 
 
+@pytest.mark.long
 def test_page_gets_the_same_questions_and_the_usual_ones_only_in_the_end(tmp_path, asked):
     worker, first = DesignWorker(tmp_path), asked.questions[0]
     (view,) = worker.ask("questions", "mydb-1", OURS, isFirst=True)["questions"]
@@ -216,12 +217,14 @@ def searches(monkeypatch, asked):
     return wanted
 
 
+@pytest.mark.long
 def test_equal_file_with_the_same_questions_gets_another_seed(grade, searches):
     files = {"Ann/mydb_1.py": OURS, "Ben/mydb_1.py": OURS, "Cy/mydb_1.py": f"{OURS}x = 1"}
     grade(files, "", "--chapter", "mydb-1", "--questions", "--seed", "7")
     assert sorted(seed for *_, seed in searches) == ["7 'Ann' 0", "7 'Ben' 0", "7 'Ben' 1", "7 'Cy' 0"]
 
 
+@pytest.mark.long
 def test_without_a_chapter_each_is_asked_about_their_last_and_its_new_lines(grade, searches):
     grade(
         {"Ann/mydb_1.py": OURS, "Ben/mydb_1.py": OURS, "Ben/mydb_2.py": solution_text(2)}, "", "--questions"

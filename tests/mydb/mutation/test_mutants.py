@@ -58,6 +58,7 @@ def test_only_a_part_on_one_line_is_changed():
     assert [(one.line, one.new) for one in all_mutants(text)] == [(3, "need=1,"), (3, "need=3,")]
 
 
+@pytest.mark.long
 def test_each_mutant_is_python_and_differs_in_its_line_alone():
     text = solution_text(9)
     mutants = all_mutants(text)

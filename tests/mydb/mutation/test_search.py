@@ -117,12 +117,14 @@ def test_three_questions_change_new_lines_and_their_runs_give_the_answers():
         assert result is (Result.FAILS if one.goes_wrong else Result.PASSES)
 
 
+@pytest.mark.long
 def test_seed_alone_decides_and_a_smaller_count_gives_the_first_questions():
     found = about(1)
     assert about(1, count=1).questions == found.questions[:1]
     assert about(1, seed="2").questions != found.questions
 
 
+@pytest.mark.long
 def test_only_passed_milestones_and_lines_that_are_new_for_this_reader_are_asked_about():
     found = about(1, failed=("evicts_the_oldest_write", "counts_a_read_as_a_use"))
     assert [len(one.story) for one in found.questions] == [4]
@@ -133,6 +135,7 @@ def test_only_passed_milestones_and_lines_that_are_new_for_this_reader_are_asked
 KEEP = "self.disk[key] = max(self.disk.get(key, NEVER), version)"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     "change",
     [
@@ -149,6 +152,7 @@ def test_no_question_has_a_mutant_that(change, monkeypatch):
     assert about(5).questions == ()
 
 
+@pytest.mark.long
 def test_variations_force_each_order_of_two_answers_also_after_a_cut(tmp_path):
     text = solution_text(5)
     runs, first = Runs(task(5), text, tmp_path), "newest = next(iter(answers.values()))"
@@ -215,17 +219,20 @@ def test_effects_name_the_nearest_lines():
     ]
 
 
+@pytest.mark.long
 def test_bug_in_the_account_costs_only_the_account(monkeypatch):
     monkeypatch.setattr(account, "story_of_replay", None)
     (question,) = about(1, count=1, with_accounts=True).questions
     assert question.account[0].startswith("The steps of this run are missing: kvlab's explanation has a bug")
 
 
+@pytest.mark.long
 def test_hint_in_another_table_is_not_looked_for_in_the_store(tmp_path):
     runs = Runs(task(8), solution_text(7), tmp_path)  # there, no stand-in has a copy
     assert runs.played(None, NAMED["after_all_handoffs"]) is None
 
 
+@pytest.mark.long
 def test_search_ends_with_its_budget(monkeypatch):
     monkeypatch.setattr(search, "RUNS_MAX", 1)
     assert about(1).questions == ()

@@ -14,6 +14,7 @@ def start(*done, edits=None, text=None, chapter=None):
     return ask("start", file="mine.py", text=text or edited(edits), actions=done, chapter=chapter)
 
 
+@pytest.mark.long
 def test_reader_writes_cuts_kills_and_reads_with_their_own_keys():
     start(put("milk"))
     assert act(on("n2", "cut"))["run"]["headline"] == "n2 is cut off from the others."
@@ -42,6 +43,7 @@ def test_servers_that_are_cut_off_reach_each_other():
     assert write["troubles"] == {"n1": "cut off", "n2": "cut off"}
 
 
+@pytest.mark.long
 def test_same_actions_give_the_same_run_at_once_or_one_by_one():
     done = [put("milk"), on("n2", "kill"), put("eggs", "n3"), {"do": "wait"}, on("n2", "restart"), get("n2")]
     at_once = start(*done)["run"]
@@ -120,6 +122,7 @@ def test_file_that_python_cannot_read_names_its_line():
     assert (found["line"], "can't read" in found["problem"]) == (2, True)
 
 
+@pytest.mark.long
 def test_each_print_is_shown_once_and_a_warning_is_a_note():
     edits = {KEEPS: f"{KEEPS}; print(value)", "def unused": "def Run"}
     start(put("milk"), edits=edits)
@@ -128,6 +131,7 @@ def test_each_print_is_shown_once_and_a_warning_is_a_note():
     assert ["Did you mean `run`?" in note for note in view["notes"]] == [True]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("text", "chapter", "servers"),
     [
@@ -141,6 +145,7 @@ def test_cluster_fits_the_design_or_the_exercise(text, chapter, servers):
     assert len(start(text=text, chapter=chapter)["shop"]["servers"]) == servers
 
 
+@pytest.mark.long
 def test_each_customer_has_their_own_context():
     text = task(6).solution_file.read_text(encoding="utf-8")
     done = put("milk"), put("eggs", "n3", client="Ben"), put("bread"), get("n1")
@@ -148,6 +153,7 @@ def test_each_customer_has_their_own_context():
     assert {*"\n".join(copies(frame).values()).split("\n")} == {"eggs", "bread", "no copy"}
 
 
+@pytest.mark.long
 def test_server_shows_its_label_and_a_new_one_is_an_event():
     text = example("primary_backup").read_text(encoding="utf-8")
     run = Run(start(on("n1", "kill"), {"do": "wait"}, text=text)["run"], text)

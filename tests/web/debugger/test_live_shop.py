@@ -60,6 +60,7 @@ def test_phone_keeps_its_cart_if_a_write_gets_no_ok(error, status):
     assert screen(start(put("milk"), put("eggs"), text=text), "Ann") == ("milk", status)
 
 
+@pytest.mark.long
 def test_old_value_is_marked_named_and_counted():
     found = start(*STALE)
     assert found["run"]["headline"] == f"{MISSES} Your file broke its promise of linearizable."

@@ -112,6 +112,7 @@ def test_duplicate_arrives_again():
     assert sum("keep arrives again" in sentence for sentence in run.sentences) == 1
 
 
+@pytest.mark.long
 def test_answer_has_a_row_only_if_it_is_lost_or_an_error():
     assert "answer" not in {row["kind"] for row in Run.of().rows}
     lost = Run.of("cut from n2 to n1\nput cart milk via n1\nexpect get cart via n1 = milk").row(
@@ -191,6 +192,7 @@ def test_heal_without_a_cut_is_no_event():
     assert "fault" not in {row["kind"] for row in Run.of("heal\nexpect get cart via n1 = milk").rows}
 
 
+@pytest.mark.long
 def test_long_run_keeps_its_last_writes_and_says_what_it_leaves_out():
     writes = "".join(f"put cart v{number} via n1\n" for number in range(30))
     run = Run.of(f"{writes}get cart via n2\nput other eggs via n2\nexpect get cart via n1 = v29")
@@ -242,6 +244,7 @@ def test_rows_follow_the_clock_and_each_box_is_what_its_server_has_at_its_step(l
             assert copies(frames[cell["step"]])[cell["node"]] == cell["text"]
 
 
+@pytest.mark.long
 def test_removed_server_is_not_called_dead():
     owners = "@kvlab.replicas\n    def owners(self, key):\n        return self.nodes"
     run = Run.of(

@@ -29,6 +29,7 @@ def test_slider_begins_at_the_first_marked_line_and_each_mark_leads_to_its_value
         assert frame["line"] == mark["line"]
 
 
+@pytest.mark.long
 def test_each_step_has_at_most_eight_values_and_first_those_of_its_line_and_its_arguments():
     sums = "".join(f"        x{at + 1} = x{at} + len(key)\n" for at in range(12))
     run = Run.of(edits={"        found = None\n": f"        found = x0 = 0\n{sums}"})
@@ -41,6 +42,7 @@ def test_each_step_has_at_most_eight_values_and_first_those_of_its_line_and_its_
     assert not any(one["parts"] for one in later if not one["is_suspect"])
 
 
+@pytest.mark.long
 def test_diagram_has_a_server_that_only_the_violation_names(tmp_path):
     scenario = parse("cluster stage=1 nodes=7\nget cart via n1")
     record = run_of_scenario(scenario, Session(tmp_path).file, effort=FOR_THE_BROWSER).findings.record
@@ -81,6 +83,7 @@ def test_step_of_a_row_says_its_sentence_and_any_other_names_its_call():
     assert run.frame(run.row("writes 'bread'")["step"] + 1)["said"].endswith("n1: put('cart', 'bread')")
 
 
+@pytest.mark.long
 def test_frame_is_the_same_in_both_directions():
     run = Run.of()
     assert run.frames() == [run.frame(step) for step in reversed(range(run.view["steps"]))][::-1]
@@ -111,6 +114,7 @@ def test_long_value_is_cut_next_to_its_line_and_whole_on_request():
     assert arguments[1] == f"value = {long!r}"
 
 
+@pytest.mark.long
 def test_slider_steps_over_a_helper_and_through_only_the_ends_of_a_long_loop():
     loop = f"{COUNTS}\n        for turn in range(500):\n            pass"
     run = Run.of("put cart milk via n1", {COUNTS: loop})
@@ -147,6 +151,7 @@ def test_start_does_not_change_a_log_that_the_design_never_uses():
     assert "disk.log" not in str([frame["variables"] for frame in run.frames()])
 
 
+@pytest.mark.long
 def test_long_list_of_calls_has_pages():
     run = Run.of(edits={COUNTS: "[self.counted() for _ in range(60)]"})
     menu = ask("calls", run=run.view["id"], line=run.line("def counted"), step=0)
@@ -178,6 +183,7 @@ def test_bug_in_the_drawing_does_not_hide_the_failure(monkeypatch):
     )
 
 
+@pytest.mark.long
 def test_run_that_passes_has_no_marks_and_an_earlier_run_is_refused():
     failed, passed = Run.of(), Run.of("put cart milk via n2\nexpect get cart via n1 = milk")
     assert (passed.view["has_failed"], passed.view["marked"]) == (False, [])
