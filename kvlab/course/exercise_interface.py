@@ -20,7 +20,7 @@ from kvlab.course.verdict import Failure, Key, PieceVerdict, cap_of
 from kvlab.errors import UserError, listed
 from kvlab.text.script_words import quoted
 
-UNLESS_TURNED_OFF = "unless your teacher has turned off that cap"
+UNLESS_TURNED_OFF = "unless your teacher has turned that rule off"
 PROJECT_ENDING = ".toml"
 LETTER = "letter.md"
 PLAYING = (

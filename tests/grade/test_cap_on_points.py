@@ -20,7 +20,7 @@ from tests.helpers.fake_grading import OUT, grade, points
 
 __all__ = ["grade"]  # a fixture
 
-UNLESS = "unless your teacher has turned off that cap"
+UNLESS = "unless your teacher has turned that rule off"
 AT_MOST = f"at most 3 of 8 points, {UNLESS}"
 FILE = {"ann/mydb_5.py": "import kvlab\nclass Db(kvlab.Node):\n    async def put(self, k, v): ...\n"}
 OUTCOMES = {"+": CheckOutcome.PASSED, "x": CheckOutcome.FAILED, "-": CheckOutcome.NOT_TRIED}
