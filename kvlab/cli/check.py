@@ -11,7 +11,7 @@ from pathlib import Path
 
 import click
 
-from kvlab.cli.options import FILE
+from kvlab.cli.options import FILE, current_path
 from kvlab.cli.progress.find_workspace import your_workspace
 from kvlab.cli.progress.next_step import after_pass
 from kvlab.cli.progress.start_mydb import opened
@@ -46,7 +46,7 @@ def _short(name: str) -> str:
 
 @click.command("check")
 @click.argument("chapter", required=False, callback=no_piece)
-@click.option("--piece", type=FILE, help="Check this file.")
+@click.option("--piece", type=FILE, callback=current_path, help="Check this file.")
 @click.option(
     "--seed", type=click.IntRange(min=1), default=1, show_default=True, help="Seed the random test cases."
 )

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import click
 
-from kvlab.cli.options import FILE
+from kvlab.cli.options import FILE, current_path
 from kvlab.cli.progress.find_workspace import reader_in, your_workspace
 from kvlab.cli.progress.next_step import way_after
 from kvlab.cli.terminal.output import no_piece, say, show_lines, styled
@@ -171,7 +171,7 @@ def _words(answers: str, count: int) -> list[str]:
 @click.option(
     "--mine", "with_mine", is_flag=True, help="With --play: attack your pieces, or your fix for a case."
 )
-@click.option("--piece", type=FILE, help="With --play: attack the code in this file.")
+@click.option("--piece", type=FILE, callback=current_path, help="With --play: attack the code in this file.")
 @click.option("--plain", is_flag=True, help="With --play: print text, and read choices from stdin.")
 @click.option("--ascii", "ascii_only", is_flag=True, help="With --play: draw with ASCII characters only.")
 @click.option("--json", "as_json", is_flag=True, help="Print the result as a JSON object.")

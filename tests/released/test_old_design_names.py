@@ -51,3 +51,10 @@ def test_recording_with_an_old_path_shows_its_code():
 def test_missing_file_of_yours_with_such_a_name_is_never_ours(tmp_path):
     with pytest.raises(UserError, match="there is no file"):
         declared(tmp_path / "dynamo_3.py")
+
+
+@pytest.mark.processes
+def test_check_takes_an_old_path():
+    words = ["check", "mydb-1", "--piece", str(DESIGNS / "dynamo_cache.py")]
+    done = CliRunner().invoke(main, words)
+    assert done.exit_code == 0, done.output
