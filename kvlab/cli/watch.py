@@ -176,7 +176,7 @@ class Progress(msgspec.Struct, frozen=True):
         lesson, further = file.with_name("lesson.md"), file.with_name("further.md")
         if not Stop(self.chapter.number, Step.BUILD).has_tracks:
             return str(short_path(lesson))
-        # Up to 0.10.0, a workspace had only the lesson, and that had the section.
+        # Up to 0.9.0, a workspace had only the lesson, and that had the section.
         return f'"{PIECE_SECTION}" in {short_path(further if further.is_file() else lesson)}'
 
     def _end(self, columns: int) -> Iterator[Line]:

@@ -313,6 +313,23 @@ def test_reader_of_the_pieces_is_asked_once_and_can_try_a_piece_or_go_back_to_th
 
 
 @pytest.mark.long
+@pytest.mark.processes(sometimes=True)
+def test_reader_of_the_pieces_comes_back_to_their_task_also_from_an_old_bookmark(tmp_path, monkeypatch):
+    monkeypatch.chdir((mine := workspace.begin(tmp_path / "kv")).folder)
+    mine.choose_track(Track.PIECES)
+    mine.go_to(Stop(5, Step.BUILD))
+    user_state.save(user_state.Bookmark(chapter=5, side="lesson", places={5: 72}))
+
+    async def come_back(pilot, app):
+        await shows(pilot, app, "Inside our database", "[Build]")
+        await pilot.press("escape")
+        await shows(pilot, app, "Build it")
+
+    book(come_back)
+    book(come_back)
+
+
+@pytest.mark.long
 def test_buttons_fit_any_progress_and_lead_only_onward():
     chance = Random(65)
     for share in (0.1, 0.5, 0.9, 0.97, 1.0) * 10:

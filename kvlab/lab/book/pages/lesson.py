@@ -137,6 +137,12 @@ class LessonPage(_Sections):
                 case _:
                     yield block
 
+    def was_left_for_piece(self) -> bool:
+        """Return whether you were at your piece, whose task is on "Go further". No bookmark points there."""
+        way, build = self._context.reader.way(), Stop(self._context.chapter.number, Step.BUILD)
+        is_at_piece = way.track is Track.PIECES and build.has_tracks and way.on == way.here == build
+        return is_at_piece and self.viewport.block >= self._block_of(SECTIONS[Step.BUILD])
+
     def step(self) -> Step:
         """Return the step whose part of the lesson you are reading."""
         at = self.viewport.block_in_use
