@@ -51,8 +51,9 @@ def test_only_chapter_2_asks_for_a_line_that_declares_promises(of):
     assert bool(asked) == (of.step == 2)
 
 
-def test_fuzzer_names_the_lines_that_a_chapters_file_lacks(tmp_path):
-    ours, file = task(5).solution_file.read_text(encoding="utf-8"), tmp_path / "mydb_5.py"
+@pytest.mark.parametrize("step", [3, 5])
+def test_fuzzer_names_the_lines_that_a_chapters_file_lacks(step, tmp_path):
+    ours, file = task(step).solution_file.read_text(encoding="utf-8"), tmp_path / f"mydb_{step}.py"
     file.write_text(re.sub(r"(promises|survives) = \[[^]]*\]", "pass", ours))
     lines = lines_to_declare(stages.find(declared(file)))
     assert lines[0] == 'promises = ["no-lost-writes", "read-your-writes"]'

@@ -1,4 +1,4 @@
-"""Compare what a chapter's file declares with our solution. Only `kvlab fuzz` reads those lines."""
+"""Compare what a chapter's file declares with its task. Only `kvlab fuzz` reads those lines."""
 
 from __future__ import annotations
 
@@ -13,11 +13,12 @@ from kvlab.stage import Stage
 
 
 def lines_to_declare(stage: Stage) -> list[str]:
-    """Return our `promises` and `survives` lines where a file such as mydb_5.py has others."""
+    """Return the task's `promises` and `survives` lines where a file such as mydb_5.py has others."""
     file = mydb_file(stage.file)
     if file is None or not (task := task_named(file.step)).promises:  # in chapter 2, the reader chooses them
         return []
     yours, ours = _lists(stage), _lists(stages.find(declared(task.solution_file)))
+    ours["promises"] = sorted(task.promises)  # our file may promise more than the task asks for
     return [f"{name} = {json.dumps(words)}" for name, words in ours.items() if words != yours[name]]
 
 
