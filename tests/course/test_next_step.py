@@ -257,6 +257,11 @@ def test_a_pass_ends_with_one_command(mine, key, place, command):
     assert re.findall(r"kvlab \w+ \S+", said.partition("Is it homework?")[2]) == [command]
 
 
+def test_a_pass_that_advises_to_skip_says_how(mine):
+    said = " ".join(line for line, _ in after_pass(mine, exercise("mydb-1")))
+    assert "Or skip to Learn" in said.partition("You can skip it")[2]
+
+
 @pytest.mark.processes
 def test_watch_leads_from_a_piece_that_passes_through_the_next_steps(mine):
     mine.piece(chapter(1)).write_text(chapter(1).file("solution.py").read_text())

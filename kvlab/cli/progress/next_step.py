@@ -69,9 +69,14 @@ def way_lines(found: Way, columns: int = WIDTH_MAX, noted: Noted | None = None) 
         )
         if found.track is Track.MYDB and (GROWS, "build") not in (noted or _noted()):
             yield from colored(with_command(BEFORE_THE_FUZZER, f"kvlab watch {GROWS}", columns))
-    if found.skip is not None:
-        command = command_for(found.skip, found.track, noted)
-        yield from colored(with_command(f"Or skip to {found.skip.name}:", command, columns))
+    yield from _skip_lines(found, columns, noted)
+
+
+def _skip_lines(found: Way, columns: int, noted: Noted | None) -> list[Line]:
+    if found.skip is None:
+        return []
+    command = command_for(found.skip, found.track, noted)
+    return colored(with_command(f"Or skip to {found.skip.name}:", command, columns))
 
 
 def _next_lines(found: Way, columns: int, noted: Noted | None) -> list[Line]:
@@ -102,7 +107,7 @@ def way_after(mine: Workspace, key: Key, word: str) -> list[Line]:
 
 
 def after_pass(mine: Workspace, of: Exercise, columns: int = WIDTH_MAX) -> list[Line]:
-    """Return how a pass ends: with one next step. `kvlab progress` has the other ways on."""
+    """Return how a pass ends: with one next step, and the way around it if we advise to skip it."""
     you = _reader_after(mine, of.key, "build")
     if (here := stop_of(of.key, "build", you.noted)) is None:
         return [*afterword(of), *colored(with_command("See it run:", _lab_command(of), columns), "bold")]
@@ -110,8 +115,10 @@ def after_pass(mine: Workspace, of: Exercise, columns: int = WIDTH_MAX) -> list[
     if of.key == GROWS and found.is_done:  # the finale was done with an earlier file
         command = finale_command(Track.MYDB, you.noted)
         step = colored(with_command("For a new card:", command, columns), "bold")
-    else:
-        step = way_back(you, found) or _next_lines(found, columns, you.noted)
+    elif not (step := way_back(you, found)):
+        step = _next_lines(found, columns, you.noted)
+        if found.on is not None and found.on.step is Step.REPAIR and chapter(found.on.chapter).hard_case:
+            step += _skip_lines(found, columns, you.noted)
     return [*afterword(of), ("", ""), *colored(found.sentence if found.is_done else ""), *step]
 
 
