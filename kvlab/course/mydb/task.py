@@ -146,9 +146,7 @@ def task(step: int) -> Task:
         step=step,
         chapter=chapter,
         chapters=(chapter,),
-        earlier=tuple(
-            (number, one) for number in range(1, step) for one in task(number).repeated_in(step)
-        ),
+        earlier=tuple((number, one) for number in range(1, step) for one in task(number).repeated_in(step)),
         piece=f"{name.replace('-', '_')}.py",
         path=path,
         starter=starter.name,
