@@ -50,7 +50,7 @@ lab: $(READY)  ## open the lab: five real servers, and the whole book
 test: $(if $(ARGS),$(READY),lint)  ## lint, types, the short tests that start no process, and four real runs
 ifeq ($(ARGS),)
 	@$(RUN) mypy & types=$$!; trap 'kill $$types 2>/dev/null; exit 130' INT TERM; \
-	[ -d .hypothesis/constants ] || $(RUN) pytest -n 0 --collect-only >/dev/null; \
+	[ -d .hypothesis/constants ] || $(RUN) pytest -n 0 --part=first --collect-only >/dev/null; \
 	$(RUN) pytest --part=first; tests=$$?; \
 	wait $$types || { echo 'The types are wrong. `make check` shows where.' >&2; exit 1; }; exit $$tests
 else

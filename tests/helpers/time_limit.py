@@ -12,6 +12,7 @@ import pytest
 
 from tests.helpers import seeds
 from tests.helpers.durations import part_of
+from tests.helpers.marks import SITE
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -23,7 +24,8 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 def pytest_runtest_call(item: pytest.Item):
     if seeds.FIRST:  # a sweep tries ten times as many examples in one test
         return (yield)
-    limit_s = item.config.getini(f"cpu_limit_{part_of({mark.name for mark in item.iter_markers()})}")
+    marks = {mark.name for mark in item.iter_markers()}
+    limit_s = item.config.getini(f"cpu_limit_{'rest' if item.path.is_relative_to(SITE) else part_of(marks)}")
 
     def fail(*_: object) -> None:
         pytest.fail(f"This test has computed for more than {limit_s:g} s. Does one of its loops never end?")
