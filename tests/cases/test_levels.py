@@ -232,6 +232,7 @@ def test_words_of_the_code_have_their_kinds(tmp_path):
     ]
 
 
+@pytest.mark.long
 def test_restart_tells_of_the_hint_that_is_handed_over():
     game = Game(level("two-owners"))
     for line in ("kill n3", "wait 1s", "begin put cart:42 bread via n2 as ann", "restart n3"):

@@ -92,6 +92,7 @@ def test_a_repair_after_the_scenario_is_told_apart_from_its_end():
     assert tried(2, "").inside[-1].title == "At the end of your scenario"
 
 
+@pytest.mark.long
 def test_a_replica_whose_copy_the_events_have_forgotten_is_left_out():
     others = "".join(f"put key:{number} 1\n" for number in range(ITEMS_MAX))
     assert about(1, f"{others}get cart:42", "get") == ("n1 answered alone.",)

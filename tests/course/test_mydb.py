@@ -180,6 +180,7 @@ def test_file_from_a_zip_gets_its_task_and_is_carried_on(tmp_path):
     assert (begun_with(moved, 1), begun_with(moved, 2)) == ("one = 1\n", "one = 1\n")
 
 
+@pytest.mark.long
 def test_progress_reports_mydb_apart_from_the_pieces_and_leads_to_the_finale(mine):
     write(mine, mydb(9), "nine = 1\n", passes=True)
     mine.go_to(FINALE)

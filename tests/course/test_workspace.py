@@ -369,6 +369,7 @@ def test_measure_explains_itself_before_it_begins(mine: workspace.Workspace) -> 
     assert said.index("Chapter 1's experiment") < said.index("room for 10 of") < said.index("The hit rate")
 
 
+@pytest.mark.long
 def test_break_finds_the_broken_promise_or_says_why_not(mine: workspace.Workspace) -> None:
     held = kvlab("break", "5").output
     assert "Not broken: in this run, the store keeps its promise (linearizable)." in held

@@ -30,6 +30,7 @@ def repeat(simulate, monkeypatch):
     return repeated
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("line", "most"),
     [

@@ -99,6 +99,7 @@ def test_chance_follows_the_seed_also_after_seeding_it_with_nothing(start):
     assert first.get("zero").value == other.get("zero").value
 
 
+@pytest.mark.long
 def test_chance_follows_the_seed_and_differs_between_nodes(start):
     body = """
     async def get(self, key):

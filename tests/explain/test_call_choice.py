@@ -145,6 +145,7 @@ HANDOFF = """    async def keep(self, key, value):
 """
 
 
+@pytest.mark.long
 def test_a_send_that_is_lost_with_the_value_is_shown_from_its_own_turn(found_in):
     lines = "cut from n1 to n2; wait 50ms; put k milk via n1; wait 90ms; expect k at n2 = milk"
     found = found_in(put("self.store[key] = value") + HANDOFF, lines)

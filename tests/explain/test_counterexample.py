@@ -23,6 +23,7 @@ PLAIN = """
 """
 
 
+@pytest.mark.long
 def test_a_wrong_read_leads_into_the_helper_that_chose_its_value(found_in):
     found = found_in(
         """
@@ -343,6 +344,7 @@ def test_a_background_method_that_never_ran_is_named(found_in, name):
     assert [(note.kind, note.line) for note in notes] == [(NoteKind.NEVER_RAN, line) for line in lines]
 
 
+@pytest.mark.long
 def test_a_line_that_is_new_since_the_earlier_file_ranks_higher(found_in, design):
     steps = "".join(f"        value = value + '{number}'\n" for number in range(6))
     methods = PLAIN.replace("        self.store[key] = value\n", steps + "        self.store[key] = value\n")

@@ -97,6 +97,7 @@ def test_wrong_clock_is_no_variable_of_a_node(scenario_of):
     assert set(at_the_end(scenario_of(COPIES, f"skew n3 1s; {STALE}"), "n3")) == {"disk.log", "shows"}
 
 
+@pytest.mark.long
 def test_long_run_still_has_the_lines_of_the_steps_for_its_key(explained, monkeypatch):
     monkeypatch.setattr("kvlab.explain.recording.record.THRIFTY_FROM", 3)
     lines = "put j tea via n1; wait 9ms; cut from n1 to n3; put k milk via n1; wait 2s; get k via n3"

@@ -57,6 +57,7 @@ def test_design_that_does_not_use_the_store_is_not_said_to_change_nothing(found_
     ]
 
 
+@pytest.mark.long
 def test_many_reads_that_agree_do_not_push_a_write_out(found_in):
     reads = "get k via n2; " * 12
     told = story(found_in(KEEPS_THE_FIRST, f"put k milk; put k tea; {reads}expect get k via n3 = eggs"))
@@ -64,6 +65,7 @@ def test_many_reads_that_agree_do_not_push_a_write_out(found_in):
     assert len(told) < 7
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("lines", "told"),
     [
@@ -96,6 +98,7 @@ def test_replicas_need_no_sentence_if_the_write_shows_them(found_in):
     assert len(story(found_in(methods, "put k tea via n1; expect k at n1 = eggs"))) == 1
 
 
+@pytest.mark.long
 def test_loss_says_some_if_a_newer_hold_has_saved_a_message(found_in):
     lines = "hold all to n3 lost; hold all to n3 as h; put a eggs via n1; wait 9ms; release h; wait 9ms"
     found = found_in(

@@ -68,6 +68,7 @@ def test_an_uptime_an_outage_or_a_quiet_spell_outlasts_the_longest_wait():
     assert long_phases == {(), ("uptime",), ("outage",), ("quiet",)}
 
 
+@pytest.mark.long
 def test_few_runs_have_more_keys_than_a_batch_or_may_cost_much():
     assert 0 < sum(schedule.first_keys > 100 for schedule in drawn()) < 60
     assert 0 < sum(max(plan.first_keys, plan.absences[0].new_keys) > 300 for plan in drawn()) < 8

@@ -36,6 +36,7 @@ def test_each_outage_extra_ending_and_loss_of_data_is_in_some_runs_and_not_in_mo
         assert 0 < sum(any(one is part for one in run) for run in runs) < 0.6 * len(runs), part
 
 
+@pytest.mark.long
 def test_most_runs_are_slow_only_for_a_design_that_has_a_beat_and_waits_for_timers():
     def slow(habits):
         return sum(options.slow for options in drawn(habits=habits))

@@ -93,6 +93,7 @@ def test_only_the_keys_of_the_witness_stay(run):
     assert after(shrink_guided.fewer_keys, run(ALONE, STALE + writes(9)), work=1).operations == parsed(STALE)
 
 
+@pytest.mark.long
 def test_of_other_keys_that_are_needed_only_the_first_writes_stay(run):
     bad = run(FULL, ["at 1ms get k3 via n1 as r1", *writes(30)], ending=reads("k0"))
     assert after(shrink_guided.fewer_keys, bad).operations == parsed(writes(9))

@@ -72,6 +72,7 @@ def test_a_run_has_a_limit_of_reactions_and_a_millisecond_has_one(start):
     assert parts.timeline.count == REACTIONS_MAX
 
 
+@pytest.mark.long
 def test_a_restart_is_left_alone_for_a_while_and_sometimes_gets_a_write(start):
     parts = reacting(start, Extra.RESTART_SENDER)
     follow(parts, [SENDS] * 20 * EFFECT_MS)

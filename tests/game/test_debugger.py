@@ -22,6 +22,7 @@ def debug(tmp_path):
     return lambda *edits, **lines: Session(tmp_path, *edits, **lines).event()
 
 
+@pytest.mark.long
 def test_it_opens_on_a_marked_line_and_n_goes_round_all_of_them(tmp_path):
     session = Session(tmp_path)
     first = session.view.debugging.frame
@@ -106,6 +107,7 @@ def test_line_of_an_earlier_turn_has_no_values_in_this_one(debug):
     assert session.values["async def get(self, key):"].parts == ("key = 'cart'",)
 
 
+@pytest.mark.long
 def test_line_of_a_later_turn_has_no_values_in_this_one(debug):
     session = debug(lines="put cart milk via n2\nexpect get cart via n2 = milk\n").call("get")
     assert (READS in session.values, "return found" in session.values) == (False, True)
@@ -137,6 +139,7 @@ def test_spawned_method_leads_back_to_its_line(debug):
     assert (session.at, session.do("to the caller").at) == (("n2", "pass"), ("n2", "self.spawn(self.unused)"))
 
 
+@pytest.mark.long
 def test_helper_returns_before_its_caller_assigns(debug):
     session = debug().call("put").do("follow", "next line")
     assert session.view.debugging.frame.call.endswith("put('cart', 'milk') > counted")
@@ -186,6 +189,7 @@ def test_variables_of_each_server_go_back_in_time(debug):
     )
 
 
+@pytest.mark.long
 def test_true_over_a_one_is_a_change(debug):
     session = debug({COUNTS: "self.writes = {'all': 5, 'none': False}"}).call("put")
     assert "self.writes['none'] = False (line 9)" in session.variables("n2")["Changed while line 9 ran"]
@@ -213,6 +217,7 @@ def test_large_disk_has_the_rows_of_the_key_first_and_is_cut_only_next_to_the_co
     assert "Saved about 'cart'" not in debug().variables("n1")
 
 
+@pytest.mark.long
 def test_dead_server_has_only_what_it_has_saved(debug):
     session = debug().do("variables")
     titles = [session.do("next server").view.debugging.frame.variables.title for _ in range(3)]
@@ -245,6 +250,7 @@ def test_value_is_uncut_or_says_what_is_left_out(debug, value, end):
     assert row.endswith(end)
 
 
+@pytest.mark.long
 def test_looking_runs_no_repr_of_the_reader(debug):
     shy = "class Shy:\n    def __repr__(self):\n        raise SystemExit\n\n\nclass Copies"
     edits = {"class Copies": shy, "found = None": "found = self.shy = Shy(); found.size = 3"}

@@ -80,6 +80,7 @@ def test_pruned_clock_lacks_the_name_that_it_has_forgotten():
     )
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("moves", [0, 3, 4])
 def test_heartbeats_are_the_rows_of_the_nodes_tables(moves):
     game = after("7", *level("7").solution[:moves])

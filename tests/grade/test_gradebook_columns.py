@@ -78,6 +78,7 @@ def test_question_leaves_out_other_chapters_and_begins_with_the_likeliest(grade)
     assert "It may be Ring quiz (901), ring.py (901) or Lab (901). Choose" in said(done)
 
 
+@pytest.mark.long
 def test_two_columns_with_the_chapter_s_name_are_a_question(grade):
     done = grade(DESIGN, gradebook("canvas", "Chapter 3", "Ring", "Lab"), *MYDB_3)
     assert "It may be Chapter 3 (901) or Ring (901). Choose" in said(done)

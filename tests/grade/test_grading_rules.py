@@ -289,6 +289,7 @@ def test_names_of_any_alphabet_work_where_python_expects_ascii(tmp_path):
 # -- one shape -----------------------------------------------------------------------------------
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     "name",
     [
@@ -381,6 +382,7 @@ def test_piece_in_a_title_merges_no_students(names, class_list, expected, grade)
     assert (grade(dict.fromkeys(names, WRITTEN), class_list).exit_code, list(points())) == (0, expected)
 
 
+@pytest.mark.long
 def test_folder_of_a_group_is_opened_if_your_list_has_its_students(grade):
     files = ("Mon/Ada Brook/store.py", "Mon/Bela Corvin/store.py", "Cora Dunmore/store.py")
     files = [f"Submitted files/{name}" for name in files]
@@ -431,6 +433,7 @@ def test_few_questions_in_a_large_class_are_each_asked(grade):
     assert (len(asked()), imported()) == (1, {})
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("path", "choices"),
     [

@@ -405,6 +405,7 @@ def test_results_that_are_ours_are_replaced_without_a_copy_and_yours_are_named(g
     assert "lower than" not in said(grade({"ann/store.py": GOOD, "cy/store.py": "a = 3"}))
 
 
+@pytest.mark.long
 def test_student_that_gets_an_id_from_a_list_has_no_lower_grade(grade):
     grade({"Ann Lee/store.py": GOOD, "Bo Roe/store.py": GOOD})
     done = grade({"62311/store.py": GOOD, "62312/store.py": POOR}, "Name,ID\nAnn Lee,62311\nBo Roe,62312")

@@ -24,6 +24,7 @@ def graded(grade, files, team, ben="102"):
     return grade(files | {"hw-cc9/mydb_1.py": design(2)}, CLASS, "github.csv")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("team", "folder"), [("hw-Plums", "hw-plums"), ("hw-fox7", "hw-fox7"), ("hw-plums", "hw-plums-main")]
 )
@@ -78,6 +79,7 @@ def test_your_answer_gives_a_canvas_upload_to_a_team(grade, how):
         assert reports.read("leeann_101_9001_mydb_1.py").startswith(b"You get 4 of"), "not Ben's report"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("reply", "code", "text"),
     [

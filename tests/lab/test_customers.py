@@ -131,6 +131,7 @@ def test_a_read_names_the_answers_that_counted_and_a_request_its_own_quorum():
     assert re.search(r"3 of 3 answered \(n2 and n\d counted\)", screen)
 
 
+@pytest.mark.long
 def test_the_death_of_the_only_copy_is_no_comfort_and_no_read_helps():
     with open_lab(5, w=1) as keys:
         keys.type("partition n3 | others", "put cart:42 eggs via n3")
@@ -140,6 +141,7 @@ def test_the_death_of_the_only_copy_is_no_comfort_and_no_read_helps():
     assert "g reads again" not in screen
 
 
+@pytest.mark.long
 def test_a_copy_with_a_replaced_sibling_and_a_new_one_is_only_partly_old():
     with open_lab(6, (120, 40)) as keys:
         screen = keys.press("p O W W w c w")
@@ -248,6 +250,7 @@ def test_an_error_that_no_cut_and_no_dead_replica_explains_gets_no_advice():
     assert "restarts a server" not in screen
 
 
+@pytest.mark.long
 def test_stand_ins_count_toward_the_quorum_that_the_advice_names():
     with open_lab(8, w=3) as keys:
         assert "Press W twice, for W = 2." in keys.press("p w")

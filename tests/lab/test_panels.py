@@ -28,6 +28,7 @@ def test_no_panel_draws_over_its_frame():
     assert {row[0] + row[99:101] + row[199] for row in inside} == {"││││"}
 
 
+@pytest.mark.long
 def test_a_small_window_and_a_demo_keep_one_picture_and_say_so():
     with open_lab(6, (159, 50)) as keys:
         assert "four panels need 160 columns and 42 rows" in keys.press("L")

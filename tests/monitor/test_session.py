@@ -172,6 +172,7 @@ def test_only_a_command_that_is_a_fault_excuses_a_file(tmp_path):
     assert said(saved(tmp_path, 8, *KEEPS_ONE_SIBLING[1:]), "heal", *lines).endswith("broke its promise.")
 
 
+@pytest.mark.long
 def test_a_key_with_a_long_history_is_still_judged():
     earlier = [f"put cart:42 v{n} via {SECOND}" for n in range(2 * WRITES_MAX)]
     assert said(5, *earlier, *STALE, r=1).startswith(MISSES_BREAD)
@@ -258,6 +259,7 @@ def test_chapter_1_may_evict_a_cart_but_not_forget_one(tmp_path):
     assert said(saved(tmp_path, 1), *lines).endswith("makes no promise after a server lost its data.")
 
 
+@pytest.mark.long
 def test_a_shop_may_be_old_during_a_cut_and_a_bank_may_not(tmp_path):
     lines = ("put cart:42 milk", "partition n1 | n2 n3", "put cart:42 bread via n2", "get cart:42")
     assert said(saved(tmp_path, 2), *lines).endswith("Your file may do that during a cut.")

@@ -107,6 +107,7 @@ def test_moodle_s_one_grade_counts_a_chapter_once(grade):
     assert float(points("moodle.csv", 3)["Participant 102"]) == pytest.approx(share, abs=0.01)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     "name",
     ["mydb-5.py", "MyDB05.py", "mydb_5 (1).py", "mydb_5-1.py", "mydb_5_new.py", "mydb_5", "mydb-5/mydb.py"],

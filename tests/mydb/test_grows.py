@@ -41,6 +41,7 @@ def test_it_begins_with_your_chapter_9_and_only_then_needs_a_newer_kvlab(mine):
     assert "format 6" in Path(PROGRESS).read_text()
 
 
+@pytest.mark.long
 def test_a_pass_leads_to_the_fuzzer_which_then_attacks_that_file(mine):
     starting_file.begin(mine, GROWS)
     mine.note_hints(GROWS.key, 1, GROWS.project.milestones[0])

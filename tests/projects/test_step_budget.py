@@ -32,6 +32,7 @@ def load(tmp_path):
     return load
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("loop", LOOPS)
 @pytest.mark.parametrize("stretch", [20, STRETCH])
 def test_loop_may_use_its_whole_stretch_and_hardly_more(load, loop, stretch):
@@ -61,6 +62,7 @@ def test_count_is_the_same_whatever_ran_before(load):
     assert len(counts) == 1
 
 
+@pytest.mark.long
 def test_first_step_after_the_last_wait_is_refused(load):
     work = load("def work(): pass", steps=1_000_000).work
     work()

@@ -92,6 +92,7 @@ def test_objects_of_a_killed_design_open_whole_and_stay_whole_beside_new_ones(
     start(acknowledged(release) | {b"one more": (b"tea",)}, then_write=b"and another")
 
 
+@pytest.mark.long
 def test_each_name_that_a_disk_can_have_in_it_still_opens(tmp_path: Path) -> None:
     """For each value that it saved, kinds.py answers whether it's the same as one that it makes now."""
     unpacked_data("ac4810b7-kinds", tmp_path)

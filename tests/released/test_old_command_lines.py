@@ -49,6 +49,7 @@ def test_replay_has_each_operation_of_a_load() -> None:
     assert len(replayed(" asks ")) == 5
 
 
+@pytest.mark.long
 def test_replay_says_when_a_node_is_marked_as_failed_also_after_stage_7() -> None:
     run("cluster stage=9", "kill n2", "wait 3s")
     assert replayed("failed")

@@ -95,6 +95,7 @@ def test_a_hundred_clients_scan_at_once(port: Port) -> None:
         assert all(keys - {b""} == set(KEYS) for keys in found.values())
 
 
+@pytest.mark.long
 def test_a_scan_finds_every_key_that_is_there_all_the_time(port: Port) -> None:
     with redis.Redis(port=port.port) as client:
         stay = {f"stay{i}".encode() for i in range(500)}

@@ -72,6 +72,7 @@ def test_scenario_with_mistakes_ends_with_2_before_anything_starts(scenario: Pat
     assert "Fix 2 lines of" in result.stderr
 
 
+@pytest.mark.long
 def test_only_ten_mistakes_are_shown_and_the_rest_counted(scenario: Path) -> None:
     scenario.write_text("cluster stage=4\n" + "kil n1\n" * 300)
     result = kvlab_run(scenario)

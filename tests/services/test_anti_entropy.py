@@ -206,6 +206,7 @@ def test_replicas_converge_while_messages_are_lost_and_writes_go_on() -> None:
     live(body, grace_ms=60_000)
 
 
+@pytest.mark.long
 def test_large_values_need_several_messages_but_only_one_exchange() -> None:
     async def body(world: SimWorld) -> None:
         await world.partition([["n1", "n2"], ["n3"]])
@@ -655,6 +656,7 @@ def test_a_replica_with_something_newer_keeps_it() -> None:
     live(body)
 
 
+@pytest.mark.long
 def test_a_tombstone_is_deleted_in_the_end_even_if_one_replica_missed_the_order() -> None:
     async def body(world: SimWorld) -> None:
         await world.put(b"k", b"v", via="n1")

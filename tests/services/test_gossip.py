@@ -128,6 +128,7 @@ def test_in_a_healthy_cluster_no_node_is_ever_suspected(detector: str) -> None:
     assert not [event for event in told if isinstance(event, events.Believed)]
 
 
+@pytest.mark.long
 @both_detectors
 def test_all_nodes_notice_a_killed_node_and_its_return(detector: str) -> None:
     told: list[AnyEvent] = []

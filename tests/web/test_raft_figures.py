@@ -49,6 +49,7 @@ class Reader:
         return [(phone["status"], phone["paid"]) for phone in self.frame["phones"].values()]
 
 
+@pytest.mark.long
 def test_one_row_pays_out_130_until_the_payments_say_only_if() -> None:
     reader = Reader("one_row").does({"do": "pay"})
     assert reader.phones() == [("✓ paid $60", 60), ("✓ paid $70", 70)]
@@ -71,6 +72,7 @@ def test_the_server_whose_timer_runs_out_wins_with_the_vote_that_flies_to_it() -
     assert running[winner] < min(running[vote["from"]], vote["sent"])
 
 
+@pytest.mark.long
 def test_an_old_leader_keeps_its_crown_but_its_receipt_never_fills() -> None:
     reader = Reader("three_votes").does(CUT, ANN, BEN)
     assert sorted(reader.crowns().values()) == [1, 2]

@@ -60,6 +60,7 @@ def shop(text):
     return ask("finale", "save", text=text) or ask("finale", "begin")
 
 
+@pytest.mark.long
 def test_shop_runs_the_last_text():
     for node in ("n1", "n2"):
         opening = shop(ONE_SERVER.replace('"n1"', f'"{node}"'))["scenes"][0]

@@ -185,6 +185,7 @@ class Ballot:
 """
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("frozen", "write", "packs"),
     [

@@ -5,6 +5,8 @@ from collections import Counter, OrderedDict, defaultdict, deque, namedtuple
 from fnmatch import fnmatchcase
 from random import Random
 
+import pytest
+
 from kvlab.design.disk.serialize import MODULE
 from kvlab.explain.recording import value_snapshots
 from kvlab.explain.recording.value_snapshots import are_same, copied, copy_of, is_same, is_whole
@@ -64,6 +66,7 @@ def agrees(text, whole):
     return fnmatchcase(whole, glob.escape(text).replace("...", "?*"))
 
 
+@pytest.mark.long
 @each_seed(30)
 def test_a_short_text_is_the_value_with_each_gap_marked(seed, monkeypatch):
     random = Random(seed)

@@ -367,6 +367,7 @@ def test_a_failing_scenario_runs_with_your_code(reader: Reader) -> None:
     reader.gets(verdict(fails(**STORY)), watch)
 
 
+@pytest.mark.long
 def test_starting_over_keeps_your_file_and_a_missing_file_gets_the_starter(reader: Reader) -> None:
     async def reset() -> None:
         reader.presses("Start over")

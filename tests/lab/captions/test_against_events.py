@@ -203,6 +203,7 @@ def test_the_last_tabs_are_true_in_rare_runs(stage, steps):
             reader.begin(line, ms)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     "lie",
     [

@@ -73,6 +73,7 @@ def test_first_screen_tells_the_failure_once_and_has_the_values_and_the_keys(tmp
     ]
 
 
+@pytest.mark.long
 def test_headline_and_event_keep_the_spaces_of_a_value(tmp_path):
     session = Session(tmp_path, {}, 'put cart "a  b" via n1\nexpect get cart via n2 = "a b"')
     assert "'a  b'" in "".join(screen(session.view)[:3])

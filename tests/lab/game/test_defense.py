@@ -124,6 +124,7 @@ def test_the_list_numbers_the_cells_and_repeats_the_fault_models():
     assert [chosen(view, line) for line in ("6", "10")] == ["1 2", "watch"]
 
 
+@pytest.mark.long
 def test_a_win_has_one_main_action_and_says_nothing_twice():
     with opened(5) as levels:
         view = win(levels)

@@ -148,6 +148,7 @@ def test_each_cell_has_the_age_the_belief_and_the_cable_of_its_two_servers():
             assert (beat.brought_by in belief) == (beat.brought_by != beat.about)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("theme", [PLAIN, Theme(color=False, ascii=True)])
 def test_a_click_on_a_cable_cuts_the_one_between_its_two_servers(theme):
     view = solved_views(7)[0]

@@ -50,6 +50,7 @@ def book(number, test):
     lab(test, lambda stage: sim(stage, 1 if stage == 1 else 5), size=(80, 24), with_book=True)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("quits", [True, False])
 def test_move_is_stored_soon_after_its_picture_and_also_if_you_quit_before_that(monkeypatch, quits):
     monkeypatch.setattr("kvlab.lab.game.screen.PREPARE_AFTER_S", 1000 if quits else 0.001)
@@ -286,6 +287,7 @@ def test_only_the_left_button_makes_a_move():
     game(5, play, second=True)
 
 
+@pytest.mark.long
 def test_a_double_click_does_not_choose_what_its_first_click_has_put_there():
     async def play(pilot, app):
         [y] = [y for y, row in enumerate(text(app).splitlines()) if "▶ 1 " in row]

@@ -88,6 +88,7 @@ def test_a_win_that_cannot_be_saved_is_still_a_win_and_says_so(mine):
     assert (1, "break") not in mine.done()
 
 
+@pytest.mark.long
 def test_the_end_of_the_input_ends_a_game_that_is_not_won_and_changes_no_file(mine):
     before = {path: path.read_bytes() for path in mine.folder.rglob("*") if path.is_file()}
     done = kvlab("break", 5, "--play", typed=digits(5)[:-1])

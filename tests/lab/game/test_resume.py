@@ -47,6 +47,7 @@ def test_a_game_goes_on_until_you_start_again_and_no_file_of_yours_has_it(window
     assert after(second, "again").notice == window(key, mine).view().notice == ""
 
 
+@pytest.mark.long
 def test_a_game_follows_you_into_your_first_workspace(window, mine):
     window(moves=2)
     assert after(window(1, mine), "undo").moves == window(1, mine).view().moves == 1

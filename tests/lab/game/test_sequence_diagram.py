@@ -39,6 +39,7 @@ def drawn(view, height, top=None, width=78):
     return ["".join(span.text for span in line).rstrip() for line in lines]
 
 
+@pytest.mark.long
 def test_picture_has_arrows_copies_the_kill_and_the_current_event(tmp_path):
     assert drawn(Session(tmp_path).event("is killed").view, 40) == PICTURE.splitlines()[1:]
 
@@ -64,6 +65,7 @@ def test_server_has_the_label_that_it_shows(tmp_path):
     assert "n1 leader" in drawn(session.view, 40)[0]
 
 
+@pytest.mark.long
 def test_scrolling_stops_at_both_ends(tmp_path):
     view = Session(tmp_path).view
     whole = drawn(view, 40)

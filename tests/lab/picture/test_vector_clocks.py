@@ -92,6 +92,7 @@ def test_two_siblings_that_one_server_numbered_differ_by_a_gap():
     assert table(picture(6, *lines, "put cart:42 eggs via n3 as ben")) == ["n3 2 ≠ 1 +3", "neither dominates"]
 
 
+@pytest.mark.long
 def test_writers_who_take_turns_have_seen_only_their_own_writes():
     turns = ["put cart:42 milk via n3", "put cart:42 eggs via n4 as ben"] * 3
     assert table(picture(6, *turns)) == ["n3 3 > 0", "n4 0 < 3", "neither dominates"]
@@ -139,6 +140,7 @@ def test_a_version_that_replaces_four_does_not_say_both():
     assert picture(6, *merge, "show clocks", size=(120, 30)).count("✗ goes") == 4
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("shown", ["servers", "clocks"])
 def test_a_count_with_a_gap_has_a_legend(shown):
     first = f"show {shown}", "put p a via n2"
@@ -146,6 +148,7 @@ def test_a_count_with_a_gap_has_a_legend(shown):
     assert "saw write" not in picture(6, *first, "put p b via n2")
 
 
+@pytest.mark.long
 def test_a_low_table_says_what_it_leaves_out():
     film = filmed(6, *FOUR, "put p milk,bread,eggs,butter as c5 via n4")[0]
 

@@ -53,6 +53,7 @@ from tests.lab.scenes import SCENES, picture_of
 SIZES = ((80, 24), (120, 40), (200, 60))
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("scene", SCENES)
 def test_a_picture_fills_its_window_exactly(scene: str) -> None:
     for size in ((60, 20), (80, 24), (99, 31), (200, 60)):

@@ -28,6 +28,7 @@ def screen(found, owner):
     return phone["items"], phone["status"]
 
 
+@pytest.mark.long
 def test_shop_shows_the_last_key_on_each_server_and_phone():
     found = start(put("eggs", key="other"), put("milk bread"), on("n3", "kill"))
     assert stored(found) == {"n1": [], "n2": ["milk bread"], "n3": ["milk bread"]}
@@ -69,6 +70,7 @@ def test_old_value_is_marked_named_and_counted():
     assert screen(act(get("n3")), "Ben") == ("eggs", "✓ read")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("chapter", "verdict"),
     [

@@ -17,6 +17,7 @@ CACHES = {
 }
 
 
+@pytest.mark.long
 def test_stale_read_is_drawn_from_the_write_to_the_wrong_answer():
     run = Run.of()
     kinds = [row["kind"] for row in run.rows]
@@ -80,6 +81,7 @@ def test_two_messages_to_one_peer_are_two_rows():
     assert sum("keep(" in sentence for sentence in Run.of("put cart milk via n1", twice).sentences) == 2
 
 
+@pytest.mark.long
 def test_entry_of_an_attribute_is_only_gone_if_its_key_is():
     edits = CACHES | {"self.count = self.counted()": "self.cache[key] = value.encode()"}
     run = Run.of(
@@ -141,6 +143,7 @@ def test_answer_to_a_dead_server_is_no_event():
     assert "answer" not in {row["kind"] for row in run.rows}
 
 
+@pytest.mark.long
 def test_late_answer_is_drawn_when_it_leaves_and_when_it_fills_the_cache():
     lines = """put cart milk via n3\nslow n1 n2 60ms\nat 0ms get cart via n2\nat 80ms put cart bread via n3
 wait 1s\nexpect get cart via n2 = bread"""

@@ -50,6 +50,7 @@ def test_diagram_has_a_server_that_only_the_violation_names(tmp_path):
     assert diagram_of([], "", Recording(record, None, found), {}).nodes == ("n2", "n7")
 
 
+@pytest.mark.long
 def test_crash_is_about_the_key_of_its_request_and_comes_before_the_answer():
     run = Run.of(edits={"return found": "return 1 / 0"})
     crash, reply = run.rows[-2:]
@@ -146,6 +147,7 @@ def test_step_into_a_helper_keeps_the_rest_of_the_slider():
     assert entered["steps"] == run.view["steps"] + 3  # the start of that line, and the helper's two
 
 
+@pytest.mark.long
 def test_start_does_not_change_a_log_that_the_design_never_uses():
     run = Run.of(edits={"return found": "return self.writes['all'] and None"})
     assert "disk.log" not in str([frame["variables"] for frame in run.frames()])
