@@ -205,12 +205,11 @@ class MydbPage(ProjectPage):
         if self._verdict is not None and self._verdict.optional is not None:
             yield verbatim(milestone_text.optional_lines(self._verdict, self._context.columns))
         yield said(self._done_sentence(), "bold")
-        yield Group(self._ways_on(), tight=True)
+        yield Group([*self._ways_on(), *self._questions_button()], tight=True)
         yield navigation_buttons.other_ways(
             Button(
                 "Run the servers with my code", self._run, "See your code in our pictures.", optional=True
             ),
-            *self._questions_button(),
             Button("Watch the bad day again", self._bad_day, "In the debugger.", optional=True),
             Button("Read our solution", CallPage(self._solution), optional=True),
         )
