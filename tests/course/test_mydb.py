@@ -208,7 +208,8 @@ def test_commands_lead_from_the_empty_class_to_a_pass(mine):
     assert mine.noted()["mydb-1", "hint"] == f"{first.name}=1 {fourth.name}=2"
     write(mine, mydb(1), OURS)
     said = kvlab("check")
-    assert re.findall(r"kvlab \w+ \S+", said.partition("Is it homework?")[2]) == ["kvlab watch stale-cache"]
+    commands = re.findall(r"kvlab \w+ \S+", said.partition("Is it homework?")[2])
+    assert commands == ["kvlab watch stale-cache", "kvlab predict 2"]  # we advise to skip this case
     assert kvlab("solution mydb-1") == " ".join(OURS.split())
 
 
