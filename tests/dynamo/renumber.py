@@ -31,10 +31,15 @@ def renumbered(source: str, chapter: int, new: int) -> str:
 @click.argument("place")
 def main(place: str) -> None:
     """Renumber the margins, so PLACE is free: 5.3 is a new third milestone of chapter 5."""
-    found = re.fullmatch(r"(\d+)\.([2-9]|[1-9]\d)", place)
+    found = re.fullmatch(r"([1-9]|10)\.([2-9]|[1-9]\d)", place)
     if not found:
         raise click.BadParameter("write a chapter and a milestone after its first, such as 5.3.")
-    SOURCE.write_text(renumbered(SOURCE.read_text(encoding="utf-8"), *map(int, found.groups())), "utf-8")
+    old = SOURCE.read_text(encoding="utf-8")
+    new = renumbered(old, *map(int, found.groups()))
+    SOURCE.write_text(new, encoding="utf-8")
+    click.echo(
+        f"Renumbered {SOURCE.name}." if new != old else f"No margin comes after {place}, so none changed."
+    )
 
 
 if __name__ == "__main__":

@@ -18,3 +18,7 @@ def test_new_milestone_repeats_the_file_before_it(new, tmp_path, monkeypatch):
     lines = solutions._source.__wrapped__()  # noqa: SLF001
     monkeypatch.setattr(solutions, "_source", lambda: lines)
     assert files() == {(step, at): before[step, at - (step == 6 and at >= new)] for step, at in before}
+
+
+def test_margins_of_other_chapters_keep_their_form():
+    assert renumbered("4     |a\n5.2   |b\n", 5, 3) == "4     |a\n5.2-5.3|b\n"
