@@ -179,7 +179,8 @@ $(READY): pyproject.toml constraints.txt
 	  }; \
 	fi
 	@$(call install,dev)
-	@$(RUN) compileall -q kvlab
+	@# Faster than pip would: on all cores, and without the large parts that the lab hardly uses.
+	@$(RUN) compileall -q -j 0 -x '/(debugpy|mypyc?|pygments/lexers|redis)/' kvlab $(VENV)/lib
 	@touch $@
 
 $(READY)-%: $(READY)
@@ -194,8 +195,8 @@ CHOICE_newest := --upgrade
 define install
 if [ -e $(VENV)/bin/pip ] && [ $(VERSIONS) = lowest ]; then $(RUN) pip install --quiet uv; fi; \
 if [ -e $(VENV)/bin/pip ] && [ $(VERSIONS) != lowest ]; then \
-  $(RUN) pip install --disable-pip-version-check $(CHOICE_$(VERSIONS)) -e '.[$(1)]'; \
+  $(RUN) pip install --disable-pip-version-check --no-compile $(CHOICE_$(VERSIONS)) -e '.[$(1)]'; \
 else \
-  PATH=$(VENV)/bin:$$PATH uv pip install --compile-bytecode --python $(VENV)/bin/python $(CHOICE_$(VERSIONS)) -e '.[$(1)]'; \
+  PATH=$(VENV)/bin:$$PATH uv pip install --python $(VENV)/bin/python $(CHOICE_$(VERSIONS)) -e '.[$(1)]'; \
 fi
 endef
