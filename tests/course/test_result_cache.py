@@ -45,7 +45,7 @@ def assert_comments_only_move_lines(of, piece, monkeypatch, **options):
 @pytest.mark.long
 @pytest.mark.sweep
 @pytest.mark.parametrize(
-    ("step", "edits"), [(1, {}), (1, {"self.disk": "self.disc"}), *sample(EACH_CHECK, one_in=21)]
+    ("step", "edits"), [(1, {}), (1, {"self.disk": "self.disc"}), *sample(EACH_CHECK, one_in=19)]
 )
 def test_new_comment_runs_no_milestone_again(step, edits, tmp_path, monkeypatch):
     assert_comments_only_move_lines(mydb(step), edited(step, PRINTS | edits, tmp_path), monkeypatch)
