@@ -361,9 +361,15 @@ export function signal(plan, owner, via) {
 }
 
 /** Return the middle and the lower edge of a receipt: above its server, or beside it if there's no room. */
-export function slipAt(plan, { x, top }) {
+export function slipAt(plan, { x, y, top }) {
+  if (plan.wide && top > SLIP.h) return [x, top + 1];
   const side = x > plan.width / 2 + 1 ? -1 : 1;
-  return plan.wide && top > SLIP.h ? [x, top + 1] : [x + (side * (plan.card + SLIP.w)) / 2, top + SLIP.h];
+  const places = Object.values(plan.servers);
+  // Two phones write through the two highest servers. If their receipts don't fit between them, the right one goes lower.
+  const isHighest = places.every((other) => other.y > y - 1);
+  const isCrowded = places.some((other) => other.y < y + 1 && other.x < x && x - other.x < plan.card + 2 * SLIP.w);
+  const lower = Object.keys(plan.phones).length > 1 && isHighest && isCrowded ? SLIP.h + 6 : 0;
+  return [x + (side * (plan.card + SLIP.w)) / 2, top + SLIP.h + lower];
 }
 
 /** Draw the gift card: what each phone has paid with it, up to the black mark, and in red what is beyond. */
