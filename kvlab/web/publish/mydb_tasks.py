@@ -31,7 +31,8 @@ def _milestone(task: Task, milestone: Milestone) -> dict[str, Any]:
     number = task.milestones.index(milestone) + 1
     html = _html(f"**{milestone.rule}**") + _example(milestone.example) + _html(milestone.api)
     if milestone.check in task.idea:  # the site never counts the points
-        html += f"<p><small>Without this milestone, homework gets {at_most(task.points)}.</small></p>"
+        cap = f"Is it homework? Then without this milestone, you get {at_most(task.points)}."
+        html += f"<p><small>{cap}</small></p>"
     return {
         "name": milestone.name,
         "check": milestone.check,
