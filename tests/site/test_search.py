@@ -30,6 +30,7 @@ QUESTIONS = {
     "how many points do I get": "hand-in/",
     "I lost my work": "workspace/",
     "send a message to another node": "node/",
+    "what does async mean": "glossary/",
 }
 """Each with the page that has its answer."""
 IDEAS = {
