@@ -10,7 +10,7 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli import main
-from kvlab.cli.progress.next_step import after_pass
+from kvlab.cli.progress.next_step import after_pass, way_back, way_lines
 from kvlab.course import workspace
 from kvlab.course.chapters import chapter, chapters
 from kvlab.course.curriculum import FINALE, Step, Stop, path, way
@@ -260,6 +260,28 @@ def test_a_pass_ends_with_one_command(mine, key, place, command):
 def test_a_pass_that_advises_to_skip_says_how(mine):
     said = " ".join(line for line, _ in after_pass(mine, exercise("mydb-1")))
     assert "Or skip to Learn" in said.partition("You can skip it")[2]
+
+
+@pytest.mark.parametrize(
+    ("lines", "command", "is_offered"),
+    [
+        ("4 build, 5 at build", "--build mydb", True),
+        ("4 build, 5 at break", "--build mydb", False),
+        ("mydb-4 build, 5 at build", "--build mydb", False),
+        ("mydb-9 build, zombie build", "kvlab watch mydb-grows", True),
+        ("mydb-9 build, mydb-grows build, zombie build, 9 at finale", "kvlab watch mydb-grows", False),
+    ],
+)
+def test_way_offers_a_choice_only_where_it_is_open(mine, lines, command, is_offered):
+    noted = done_in(lines.replace(", ", "\n"))
+    assert (command in " ".join(line for line, _ in way_lines(way(noted), noted=noted))) == is_offered
+
+
+def test_way_back_is_left_out_if_the_way_on_leads_there(mine):
+    mine.go_to(Stop(4, Step.LEARN))
+    you = Reader(mine)
+    assert way_back(you, you.way(Stop(2, Step.LEARN)))
+    assert not way_back(you, you.way(Stop(3, Step.REPAIR)))
 
 
 @pytest.mark.processes
