@@ -8,7 +8,7 @@ import msgspec
 import pytest
 
 from kvlab.config import NODES_MAX
-from kvlab.lab.actions import ACTIONS, Action, find, find_word, footer
+from kvlab.lab.actions import ACTIONS, DESIGNING, Action, find, find_word, footer
 from kvlab.lab.drivers.seek_targets import Moment
 from kvlab.lab.tabs.view_model import View
 from kvlab.messages import NodeId
@@ -34,8 +34,14 @@ def test_each_action_writes_a_valid_command(action: Action, seen: View) -> None:
 
 
 def test_no_two_actions_share_a_key_or_a_name() -> None:
-    uses = Counter(one for action in ACTIONS for one in ((action.key, action.tabs), action.name))
+    actions = (*ACTIONS, *DESIGNING)
+    uses = Counter(one for action in actions for one in ((action.key, action.tabs), action.name))
     assert [one for one, count in uses.items() if count > 1] == [], "another action has this key or name"
+
+
+def test_each_help_fits_the_second_column_of_a_small_terminal() -> None:
+    too_long = [one.help for one in (*ACTIONS, *DESIGNING) if len(one.help) > 31]
+    assert too_long == [], "at 80 columns, the list of all keys cuts a help after 31 characters"
 
 
 def test_each_action_does_something() -> None:

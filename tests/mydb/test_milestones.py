@@ -94,7 +94,10 @@ def test_each_check_has_milestones_and_only_the_last_one_may_be_optional(step):
     assert len(set(names)) == len(names)
     # A count of tips under a check's name is from 0.9.0, and holds for all of its milestones.
     shared = [name for name in names if checks.count(name) > 1 and name != EARLIER]
-    assert not shared, "this milestone has the name of its check, which now has a second one. Rename it"
+    assert not shared, (
+        "this older milestone has the name of its check, which now has a second one. Rename it in the task, "
+        "in its function, in WRONG, and in kvlab/course/mydb/mutation/situations.py"
+    )
 
 
 @pytest.mark.long
