@@ -83,6 +83,18 @@ def graded(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.mark.processes
 @pytest.mark.smoke
+def test_a_right_and_an_unreadable_file_are_graded(tmp_path: Path) -> None:
+    for student in ("ann", "eve"):
+        (tmp_path / "all" / student).mkdir(parents=True)
+        (tmp_path / "all" / student / STORE.piece).write_text(CLASS[student][0], encoding="utf-8")
+    CliRunner().invoke(
+        main, ["grade", str(tmp_path / "all"), "--chapter", "1", "--out", str(tmp_path / "out")]
+    )
+    for student in ("ann", "eve"):
+        assert CLASS[student][1] in (tmp_path / "out" / "feedback" / f"{student}.txt").read_text("utf-8")
+
+
+@pytest.mark.processes
 def test_each_student_gets_their_own_report(graded: Path) -> None:
     for student, (_, said) in CLASS.items():
         report = (graded / "feedback" / f"{student}.txt").read_text(encoding="utf-8")
