@@ -178,9 +178,9 @@ $(READY): pyproject.toml constraints.txt
 	    rm -rf $(VENV); exit 1; \
 	  }; \
 	fi
-	@$(call install,dev)
+	@$(RUN) compileall -q kvlab & $(call install,dev) && wait $$!
 	@# Faster than pip would: on all cores, and without the large parts that the lab hardly uses.
-	@$(RUN) compileall -q -j 0 -x '/(debugpy|mypyc?|pygments/lexers|redis)/' kvlab $(VENV)/lib
+	@$(RUN) compileall -q -j 0 -x '/(debugpy|mypyc?|pygments/lexers|redis)/' $(VENV)/lib
 	@touch $@
 
 $(READY)-%: $(READY)
