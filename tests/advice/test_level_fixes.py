@@ -29,6 +29,7 @@ def test_cure_does_what_it_says(name, claim, seed):
     assert_passes(f"cluster {' '.join(kept)}\n{claim.run}", seed)
 
 
+@pytest.mark.long
 def test_clock_without_a_limit_keeps_the_name_of_a_server_that_has_dropped_the_key():
     picture = with_cure(solved(level("6b"))).pictures[-1]
     assert {card.name: card.values for card in picture.servers if card.values} == dict.fromkeys(

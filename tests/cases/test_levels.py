@@ -71,6 +71,7 @@ def test_code_is_the_starter(case):
     assert [text_of(code, at + 1) for at in range(len(code.lines))] == CASES[case].starter_text.splitlines()
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("case", "moves", "node", "line"),
     [
@@ -89,6 +90,7 @@ def test_mark_points_at_the_line_that_matters(case, moves, node, line):
     assert (ran.node, text_of(game.code, ran.line).strip()) == (node, line)
 
 
+@pytest.mark.long
 def test_only_the_lines_of_the_last_move_are_marked_also_after_an_undo():
     game = solved(level("stale-cache"))
     straight = game.positions[5].picture.ran
@@ -170,6 +172,7 @@ def test_cards_show_the_variables(case, moves, notes):
     assert any(first)
 
 
+@pytest.mark.long
 def test_roles_on_the_cards_are_what_the_code_computes():
     ring = Game(level("two-disks")).board().attempt.world.host("n1").node.yours
     slots = {
@@ -182,6 +185,7 @@ def test_roles_on_the_cards_are_what_the_code_computes():
     assert sorted(store.owners("cart:42")) == owners
 
 
+@pytest.mark.long
 def test_loss_says_that_a_read_came_before_the_ok():
     play = GameController(level("dropped-write"))
     play.choose("begin get cart:42 via n2 as ben")

@@ -33,6 +33,7 @@ def pictures(folder, case, edits, moves):
     return [position.picture for position in game.positions], path.read_text().splitlines()
 
 
+@pytest.mark.long
 def test_cards_show_an_added_attribute_and_the_code_points_at_its_line(tmp_path):
     edits = [(FORGET, f"        self.seen = getattr(self, 'seen', 0) + 1\n{FORGET}")]
     seen, code = pictures(tmp_path, "stale-cache", edits, moves=3)
@@ -41,6 +42,7 @@ def test_cards_show_an_added_attribute_and_the_code_points_at_its_line(tmp_path)
     assert "self.seen =" in code[seen[3].ran.line - 1]
 
 
+@pytest.mark.long
 def test_an_attribute_that_comes_later_is_news(tmp_path):
     edits = [
         (
@@ -52,6 +54,7 @@ def test_an_attribute_that_comes_later_is_news(tmp_path):
     assert "At n1, \"late\" is now {'cart:42': 1}." in seen[2].said
 
 
+@pytest.mark.long
 def test_cards_show_an_added_row_of_the_disk(tmp_path):
     seen, _ = pictures(
         tmp_path, "still-down", [(GENERATION, f"{GENERATION}        self.disk['starts'] = 1\n")], 0
@@ -59,6 +62,7 @@ def test_cards_show_an_added_row_of_the_disk(tmp_path):
     assert "disk['starts']: 1" in seen[0].servers[0].notes
 
 
+@pytest.mark.long
 def test_the_code_points_at_the_line_that_fills_the_cache(tmp_path):
     seen, code = pictures(tmp_path, "stale-cache", [], moves=5)
     assert code[seen[5].ran.line - 1].strip() == "self.cache[key] = value"
@@ -95,6 +99,7 @@ def test_the_board_says_that_no_variable_changes_only_if_none_does(tmp_path):
     )
 
 
+@pytest.mark.long
 def test_the_board_tells_the_error_that_a_call_brings_back(tmp_path):
     refuses = "        if self.me == 'n2' and key in self.asked:\n            raise kvlab.Failed('busy')\n"
     edits = [

@@ -82,6 +82,7 @@ def test_check_warns_of_an_extra_power_that_beats_nothing():
     assert "beat delete = here" not in said
 
 
+@pytest.mark.long
 def test_design_that_crashes_gets_no_green_mark():
     never = 'harm = "x"\nwins = { reads = { ann = "caviar" }, broken = "Caviar."}'
     crashing = SOLUTION.replace("self.store.pop(key, None)", "1 / 0")
@@ -103,6 +104,7 @@ def test_option_whose_file_is_missing_or_crashes_fails_the_check(fixed):
     assert ("its defense fails with delete = everywhere" in said, is_fit) == (True, False)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("fixed", "offers"), [(SOLUTION, ["cure", "retry"]), ("", ["retry"])])
 def test_student_only_defends_with_all_files(fixed, offers):
     play = GameController(level_of(with_defense(fixed=fixed)))

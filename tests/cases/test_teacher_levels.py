@@ -64,12 +64,14 @@ def test_check_tries_the_moves_that_the_solution_leaves_out(level, why):
     assert (is_fit, why in said) == (False, True), said
 
 
+@pytest.mark.long
 def test_check_refuses_a_request_that_the_starter_has_no_method_for():
     starter = STARTER.replace("def delete", "def free")
     said, is_fit = validate_case.proofread_level(teachers(WITH_LEVEL, starter))
     assert (is_fit, "has no `delete`" in said) == (False, True), said
 
 
+@pytest.mark.long
 def test_move_that_fails_says_so_and_the_game_goes_on():
     of = teachers(WITH_LEVEL, level=FOUL)
     view = played(of, "kill n3", "restart n3")
@@ -78,6 +80,7 @@ def test_move_that_fails_says_so_and_the_game_goes_on():
     assert (view.phase, "restart" in view.picture.said) == ("won", False)
 
 
+@pytest.mark.long
 def test_game_that_ends_with_all_servers_dead_is_lost():
     asks = STARTER.replace("return self.store.get(key)", 'await self.call("n1", self.drop, key)')
     level = LEVEL + 'inbox = ["drop"]\nmay.kill = { nodes = ["n1", "n2", "n3"], times = 3 }'
@@ -118,12 +121,14 @@ def test_each_move_of_our_levels_works(key):
     assert validate_case.try_each_move(level) >= len(offered)
 
 
+@pytest.mark.long
 def test_message_that_the_setup_leaves_in_flight_can_be_delivered():
     hasty = STARTER.replace("await self.each(self.nodes, self.keep,", 'self.send("n2", self.keep,')
     of = teachers(WITH_LEVEL, hasty, LEVEL + 'inbox = ["keep"]')
     assert played(of, "deliver keep from n1 to n2").picture.servers[1].values == ("ann",)
 
 
+@pytest.mark.long
 def test_cure_with_its_own_file_shows_that_code_on_the_servers_of_the_case():
     put("../teacher/fixed.py", SOLUTION)
     of = teachers(WITH_LEVEL, level=with_cure("stage=fixed.py"))

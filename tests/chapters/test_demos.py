@@ -53,6 +53,7 @@ def test_every_stage_has_a_demo_of_its_own() -> None:
         assert about(path).startswith(f"Chapter {number}, ")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("stage", "seen"),
     [

@@ -103,6 +103,7 @@ def test_answer_without_the_main_idea_gets_less_than_half_of_the_points(number: 
     )
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("number", CHAPTERS)
 def test_each_wrong_answer_names_a_check_that_is_about_its_mistake(number: int) -> None:
     """Any other check would pass at its second try."""

@@ -35,6 +35,7 @@ REPAIR = "slow n4 3s\nwait 2500ms\nput cart:42 bread via n2\nheal\nwait 5s\nget 
 NO_MAJORITY = "wait 300ms\npartition n1 | n2 n3\nput card:7 40 via n1"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("number", "lines", "title", "answers", "stored"),
     [
@@ -84,6 +85,7 @@ def test_reads_that_begin_at_the_same_time_each_show_what_the_replica_had_at_the
     assert had == ["n1 had milk.", "n1 had milk.", "n1 had bread.", "n1 had bread."]
 
 
+@pytest.mark.long
 def test_a_repair_after_the_scenario_is_told_apart_from_its_end():
     assert [(passage.title, *passage.sentences) for passage in tried(2, CUT).inside[-2:]] == [
         ("At the end of your scenario", "card:7: n1 had 100. n2 and n3 had 40."),

@@ -168,6 +168,7 @@ def test_optional_milestone_counts_only_if_it_is_wanted_after_a_pass(is_wanted, 
     assert (optional in counted) == counts
 
 
+@pytest.mark.long
 def test_report_is_given_the_text_of_the_last_new_milestone(monkeypatch):
     monkeypatch.setattr("kvlab.course.projects.run_checks.Earlier", earlier := Mock())
     grading = Grading(mydb(1), mydb(1).project.solution_file, checkpoint=Checkpoint(("first",), "a = 1"))

@@ -98,6 +98,7 @@ def test_method_without_parentheses_is_found(line: str, said: str) -> None:
     assert bool(said) == bool(uncalled(text, module))
 
 
+@pytest.mark.long
 def test_no_solution_lacks_parentheses() -> None:
     for chapter in chapters().values():
         solution = chapter.file("solution.py")

@@ -102,6 +102,7 @@ def test_random_run_that_was_not_shortened_is_not_shown():
 # -- hints ---------------------------------------------------------------------------------------
 
 
+@pytest.mark.long
 def test_hints_are_about_the_part_that_fails():
     nudge, *others = hints_for(chapter(7), failing(7, ROUND))
     assert "Part 3" in nudge.title

@@ -142,6 +142,7 @@ def test_store_that_never_removes_expired_keys_does_not_stop_time(tmp_path: Path
     assert world.run(main()) == 100
 
 
+@pytest.mark.long
 def test_code_tab_shows_the_reader_file(tmp_path: Path) -> None:
     path = tmp_path / "store.py"
     path.write_text(STORE)

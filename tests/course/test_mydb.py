@@ -73,6 +73,7 @@ def test_new_reader_gets_no_file_of_ours_and_hears_of_no_pieces(mine):
     assert current_exercise.chosen(mine, None).key == "mydb-1"
 
 
+@pytest.mark.long
 def test_piece_that_you_try_changes_neither_your_track_nor_your_place(mine):
     write(mine, mydb(1), "mine = 1\n")
     mine.note_checked(mydb(1), "", False)
@@ -93,6 +94,7 @@ def test_reader_of_the_pieces_is_told_how_to_choose_until_they_have(mine):
     assert current_exercise.chosen(mine, None).key == "mydb-3"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("key", "track"), [("1", Track.MYDB), ("2", Track.PIECES), ("q", Track.UNDECIDED)])
 def test_only_a_terminal_asks_for_the_track_and_only_once(mine, monkeypatch, capsys, key, track):
     mine.note(1, "build")
@@ -124,6 +126,7 @@ def test_merge_keeps_the_newest_track_and_all_tips():
         done_in("build with undecided")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("passes", [True, False])
 def test_chapter_begins_with_your_file_and_says_if_it_has_not_passed(mine, passes):
     write(mine, mydb(1), "mine = 1\n", passes=passes)
@@ -136,6 +139,7 @@ def test_chapter_begins_with_your_file_and_says_if_it_has_not_passed(mine, passe
     assert Reader(mine).way().here == Stop(1, Step.BUILD)
 
 
+@pytest.mark.long
 def test_copy_that_you_only_looked_at_follows_your_file_once_that_passes(mine):
     assert begun_with(mine, 2) == OURS
     write(mine, mydb(1), "half = 1\n")
@@ -145,6 +149,7 @@ def test_copy_that_you_only_looked_at_follows_your_file_once_that_passes(mine):
     assert not starting_file.begin(mine, mydb(2))
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("how", ["changed", "passed", "chosen"])
 def test_file_that_you_have_made_yours_stays(mine, how):
     code = "two = 1\n" if how == "changed" else OURS
@@ -156,6 +161,7 @@ def test_file_that_you_have_made_yours_stays(mine, how):
     assert begun_with(mine, 2) == code
 
 
+@pytest.mark.long
 def test_reset_takes_your_file_or_ours_and_keeps_each_old_one(mine):
     write(mine, mydb(1), "one = 1\n")
     write(mine, mydb(2), "two = 1\n")
@@ -227,6 +233,7 @@ def test_file_that_reset_has_made_also_settles_your_track(mine):
     assert mine.track() is Track.MYDB
 
 
+@pytest.mark.long
 def test_last_step_comes_with_the_shop_and_never_overwrites_it(mine):
     begun_with(mine, 9)
     shop = mine.piece(mydb(9)).with_name("shop.py")

@@ -225,6 +225,7 @@ def test_lesson_remembers_what_you_told_predict(mine):
     assert user_state.bookmark().guesses == {5: ("milk", "missing")}
 
 
+@pytest.mark.long
 def test_skipped_game_moves_your_place_and_is_not_done(mine):
     assert "Next: Build (Chapter 5, step 3 of 4)" in kvlab("break 5 --play", "s\n")
     assert mine.noted() == {(5, "at"): "build"}

@@ -86,6 +86,7 @@ def cache(piece, of=OF, seed=1, earlier="", caching=Caching.REUSE):
     return ResultCache(of, piece, seed, earlier, caching)
 
 
+@pytest.mark.long
 def test_stored_verdict_is_for_one_exercise_seed_python_kvlab_and_text(piece, monkeypatch):
     assert cache(piece).verdict(None).first
     for other in ({"seed": 2}, {"of": mydb(2)}, {"earlier": "x"}, {"caching": Caching.REFRESH}):
@@ -112,6 +113,7 @@ def test_results_of_another_save_are_not_stored(piece):
     assert cache(piece).verdict(None) is None
 
 
+@pytest.mark.long
 def test_interrupted_check_of_a_new_comment_keeps_the_failure(piece):
     old = cache(piece).parts
     piece.write_text(text := old.text + "# new\n")
@@ -127,6 +129,7 @@ def test_interrupted_check_of_new_code_inherits_nothing(piece):
     assert (cache(piece).parts, cache(piece).verdict(None)) == (PartResults(text, results), None)
 
 
+@pytest.mark.long
 def test_cache_stays_small_and_survives_damage(piece, monkeypatch):
     monkeypatch.setattr(result_cache, "FILES_MAX", 2)
     results, folder = cache(piece).parts.results, user_state.folder() / "results"

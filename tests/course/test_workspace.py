@@ -51,6 +51,7 @@ def test_init_copies_the_starters_and_says_what_comes_next(tmp_path: Path) -> No
     assert (copied.parent / "demo.scenario").exists(), "the lesson tells you to run it"
 
 
+@pytest.mark.long
 def test_copied_lesson_contains_the_code_that_the_site_includes_and_no_links_to_docs(
     mine: workspace.Workspace,
 ) -> None:
@@ -241,6 +242,7 @@ def test_reset_keeps_a_backup(mine: workspace.Workspace) -> None:
     assert mine.piece(STORE).read_bytes() == STORE.starter.read_bytes()
 
 
+@pytest.mark.long
 def test_solution_is_shown_to_readers_who_have_one_or_give_up(mine: workspace.Workspace) -> None:
     assert kvlab("solution", "1").exit_code == 2
     assert kvlab("solution", "1", "--give-up").output == REFERENCE.read_text(encoding="utf-8")

@@ -50,6 +50,7 @@ def test_init_from_a_zip_adds_your_work_to_a_new_workspace(tmp_path: Path) -> No
     assert mine.piece(loader.chapter(4)).read_bytes() == starter.read_bytes()
 
 
+@pytest.mark.long
 def test_zip_of_a_whole_workspace_brings_your_own_files_and_leaves_new_lessons(tmp_path: Path) -> None:
     """Programs that zip a folder put its name before each path, and macOS adds files of its own."""
     files = {

@@ -199,6 +199,7 @@ class Level(list):
 """
 
 
+@pytest.mark.long
 def test_context_with_the_documented_depth_can_be_returned_sent_and_saved(start):
     cluster, key = start(NESTING, LEVEL), str(serialize.DEPTH_CERTAIN)
     assert cluster.get(key, via="n1").ok

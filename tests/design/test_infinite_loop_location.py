@@ -65,6 +65,7 @@ def packing(ticks):
     return lambda: packer.pack(Slow())
 
 
+@pytest.mark.long
 def test_a_long_save_is_no_endless_loop():
     run("for _ in range(5): save()\nsaved()", save=packing(50), saved=(done := count()).__next__)
     assert next(done) == 1

@@ -50,6 +50,7 @@ def test_all_servers_get_the_new_members_in_the_order_of_their_numbers(start):
     assert views(cluster) == dict.fromkeys(cluster.nodes, "n1 n3 n4 n10")
 
 
+@pytest.mark.long
 def test_checks_and_places_go_by_the_current_members(start):
     cluster = start(MOVING)
     cluster.put("cart", "milk")
@@ -236,6 +237,7 @@ def captions(told, config):
     return list(dict.fromkeys(said))
 
 
+@pytest.mark.long
 def test_captions_say_what_kvlab_does(simulate):
     world, told = simulate(f"{LOCAL}\ndef __init__(self):\n    assert 'n1' in self.nodes", nodes=3)
     config = world.config

@@ -321,6 +321,7 @@ def test_a_row_that_is_gone_is_no_longer_shown(play, table):
     assert rows_of(play(body, "put k v", "kill n1", "restart n1 empty")[0])["n1"] == {}
 
 
+@pytest.mark.long
 def test_an_entry_that_is_no_longer_followed_is_left_out_instead_of_old(play):
     body = SAVES.format(
         "all = self.disk.setdefault('all', {}); all.update(dict.fromkeys([*all, key], value))"

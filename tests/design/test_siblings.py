@@ -41,6 +41,7 @@ def test_check_notices_a_sibling_that_is_lost(start):
         cluster.check("all-siblings")
 
 
+@pytest.mark.long
 def test_put_that_returns_nothing_leaves_the_client_its_old_context(start):
     cluster = start(CARTS.replace("return {value}", "pass"))
     cluster.run("put k milk\nget k\nput k bread\nput k eggs\nexpect get k = bread eggs\ncheck all-siblings")

@@ -59,6 +59,7 @@ def test_links_headings_and_help_call_a_design_and_a_workspace_by_one_name() -> 
     assert [name for name in names if old.search(name)] == []
 
 
+@pytest.mark.long
 def test_help_and_lessons_call_each_setting_by_one_name() -> None:
     """The old names still work: tests/released has scenarios with them."""
     old = re.compile(rf"(?<![\w-])({'|'.join(setting.old for setting in SETTINGS if setting.old)})=")

@@ -67,6 +67,7 @@ def test_a_note_names_the_error_of_a_task(found_with, lines, note):
     assert values(shown(found)[LINE])["node"] == "'n3'"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     "lines",
     [
@@ -79,12 +80,14 @@ def test_an_error_that_is_expected_gets_no_note(found_with, lines):
     assert found_with(*lines).notes == ()
 
 
+@pytest.mark.long
 def test_a_late_crash_shows_the_task_that_failed_and_not_a_later_one(found_with):
     found = found_with("self.tasks = [*map(asyncio.create_task, copies)]", wait="3s")
     assert (found.violation.line, found.notes) == (10, ())
     assert values(shown(found)[LINE])["node"] == "'n3'"
 
 
+@pytest.mark.long
 def test_a_callback_has_its_lines_in_the_report(found_with):
     found = found_with(
         "def spoil(_):",

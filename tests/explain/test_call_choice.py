@@ -23,6 +23,7 @@ def code_rows(found, rows=30):
     return [row.text for row in call_rows(found.calls, 80, rows)]
 
 
+@pytest.mark.long
 def test_the_lines_of_a_loop_are_from_one_turn(found_in):
     methods = put(
         "for turn in range(4):",
@@ -153,6 +154,7 @@ def test_a_send_that_is_lost_with_the_value_is_shown_from_its_own_turn(found_in)
     assert {call.at_ms for call in found.calls if call.is_background and not call.is_extra} == {60}
 
 
+@pytest.mark.long
 def test_a_loop_without_a_turn_shows_its_short_values_first(found_in):
     methods = put(
         "rows, name = {'a' * 20: [value] * 9}, 'b'",
@@ -174,6 +176,7 @@ def test_the_line_that_misses_a_row_of_a_lost_disk_comes_first(found_in):
     assert found.first_line.code[0].startswith("count =")
 
 
+@pytest.mark.long
 def test_a_read_that_has_found_the_value_and_repairs_nothing_comes_first(found_in):
     methods = """
     async def put(self, key, value):
@@ -191,6 +194,7 @@ def test_a_read_that_has_found_the_value_and_repairs_nothing_comes_first(found_i
     assert found.first_line.function == "get"
 
 
+@pytest.mark.long
 def test_a_request_for_another_key_is_no_reason_for_an_old_copy(found_in):
     methods = COPIES + "    async def delete(self, key):\n        return bool(self.store.pop(key, None))"
     lines = "put k eggs via n1; wait 9ms; cut from n1 to n2; put k milk via n1; put j x via n2; del j via n2"

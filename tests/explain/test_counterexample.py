@@ -94,6 +94,7 @@ def test_a_copy_that_never_arrives_leads_to_the_sleep_that_keeps_it_back(found_i
     assert (("await self.sleep(200 * 1000)", "still waits at the end") in on_n1) is waits
 
 
+@pytest.mark.long
 def test_servers_that_die_together_are_named_together(found_in):
     found = found_in(COPIES, "kill n2; kill n3; put k milk via n1; expect result = ok")
     assert found.events[0].text == "n2 and n3 are killed."
@@ -155,6 +156,7 @@ def test_a_shared_container_that_stays_empty_is_harmless(found_in):
     assert found_in(methods, "put k milk via n1; expect get k via n1 = milk").notes == ()
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("requests", "cause"),
     [
@@ -185,6 +187,7 @@ def test_if_all_copies_agree_with_a_wrong_read_the_write_comes_first(found_in):
     assert found.first_line.code == ("self.store[key] = value.upper()",)
 
 
+@pytest.mark.long
 def test_a_wrong_belief_leads_to_the_marked_method_and_to_the_entry_of_that_peer(found_in):
     found = found_in(
         PLAIN
@@ -267,6 +270,7 @@ def test_a_missing_await_inside_the_line_that_crashes_is_named(found_in):
     assert [(note.kind, note.line) for note in found.notes] == [(NoteKind.MISSING_AWAIT, 6)]
 
 
+@pytest.mark.long
 def test_the_line_in_which_the_missing_value_gets_lost_ranks_high(found_in):
     padding = "".join(
         f"        if len(copies) > {number}:\n            return None\n" for number in range(5, 9)
@@ -306,6 +310,7 @@ SWALLOWS = (
 NOT_COPIED = "put k milk via n1; wait 3s; expect k at n2 = milk"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("thrifty_from", [record.THRIFTY_FROM, 0], ids=["followed", "in a routine step"])
 def test_an_error_that_a_catch_all_hides_is_shown_where_it_began(found_in, monkeypatch, thrifty_from):
     monkeypatch.setattr(record, "THRIFTY_FROM", thrifty_from)
@@ -365,6 +370,7 @@ def test_a_result_that_is_thrown_away_is_shown_although_nothing_depends_on_it(fo
     )
 
 
+@pytest.mark.long
 def test_a_run_with_many_operations_gets_its_lines_and_its_story(found_in, monkeypatch):
     monkeypatch.setattr(replay, "WHOLE_OPERATIONS_MAX", 1)
     found = found_in(COPIES, "put other tea via n2; wait 2s; " + STALE)
@@ -372,6 +378,7 @@ def test_a_run_with_many_operations_gets_its_lines_and_its_story(found_in, monke
     assert found.first_line.code == ("return self.store.get(key)",)
 
 
+@pytest.mark.long
 def test_prints_are_whole_and_change_no_line_of_the_report(found_in):
     loud = COPIES.replace(
         "        await self.majority", "        print('x' * 300, value)\n        await self.majority"
@@ -390,6 +397,7 @@ def test_a_counterexample_survives_json(found_in):
     assert msgspec.json.decode(msgspec.json.encode(found), type=Counterexample) == found
 
 
+@pytest.mark.long
 def test_a_line_after_a_wait_stands_below_what_ran_during_the_wait(found_in):
     found = found_in(
         """

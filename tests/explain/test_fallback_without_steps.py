@@ -70,6 +70,7 @@ def test_failure_that_is_not_the_reported_one_has_no_steps(explained, reported):
     assert explained(COPIES, STALE, reported=reported).no_steps == ANOTHER_WAY
 
 
+@pytest.mark.long
 def test_reported_failure_that_passes_or_crashes_this_time_has_no_steps(explained, scenario_of):
     violation, passes = explained(COPIES, STALE).violation, scenario_of(COPIES, "put k milk")
     assert counterexample_of(violation, passes, config_of(passes)).no_steps == ANOTHER_WAY
@@ -78,6 +79,7 @@ def test_reported_failure_that_passes_or_crashes_this_time_has_no_steps(explaine
     assert explained(f"{COPIES}        1 / 0", STALE, reported=Reported(crashed=True)).steps
 
 
+@pytest.mark.long
 def test_long_int_in_a_message_does_not_crash_a_node_that_is_watched(explained):
     methods = COPIES.replace("key, value)\n", "key, value, 1 << 16384)\n").replace(
         "keep(self, key, value", "keep(self, key, value, bits"
@@ -159,6 +161,7 @@ def words(lines):
     return " ".join(" ".join(lines).split())
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("cluster", ["", "chance=named"])
 def test_run_reports_the_failure(trouble, scenario_of, cluster):
     scenario_of(COPIES, STALE, cluster=cluster)

@@ -54,6 +54,7 @@ def test_failure_with_an_if_has_a_card_and_amounts(design):
     assert [(op.key, op.value) for op in small.history] == [(b"card:7", b"50"), (b"card:7", b"30")]
 
 
+@pytest.mark.long
 def test_explaining_leaves_a_debugger_alone_and_stops_at_no_breakpoint(explained, monkeypatch):
     stops = []
     monkeypatch.setattr(sys, "breakpointhook", lambda: stops.append(1))
@@ -105,6 +106,7 @@ def test_long_run_still_has_the_lines_of_the_steps_for_its_key(explained, monkey
     assert {8, 6} <= {line for step in steps for line in step.lines}
 
 
+@pytest.mark.long
 def test_explaining_prints_nothing(explained, capsys):
     assert explained(COPIES + "        print('kept')", STALE).steps
     assert capsys.readouterr() == ("", "")
@@ -117,6 +119,7 @@ def test_headline_names_a_promise_only_if_the_line_has_checked_one(scenario_of):
     assert headline_of(findings).endswith("That read misses the write.")
 
 
+@pytest.mark.long
 def test_write_that_is_still_running_at_the_check_is_told_as_it_ended(explained):
     methods = COPIES.replace("key, value)\n", "key, value)\n        await self.sleep(500)\n")
     reads = "at 9ms get k via n1; at 19ms get k via n3; at 29ms check linearizable"
@@ -126,6 +129,7 @@ def test_write_that_is_still_running_at_the_check_is_told_as_it_ended(explained)
     assert why.headline.startswith("Zoe wrote 'milk' to k and heard ok. Meanwhile, Ann read 'milk'.")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("cluster", ["", "chance=named"])
 def test_clients_keep_their_names_also_if_one_asks_twice(explained, cluster):
     lines = "get k via n3 as ben; cut from n1 to n3; put k milk via n1 as cleo; get k via n3 as ben"
@@ -135,6 +139,7 @@ def test_clients_keep_their_names_also_if_one_asks_twice(explained, cluster):
     assert "customer" not in str([why.steps, why.calls])
 
 
+@pytest.mark.long
 def test_names_that_the_fuzzer_gives_to_operations_are_no_clients(explained):
     lines = "cut from n1 to n3; put k milk via n1 as w3; get k via n3 as r6; check linearizable"
     assert story(explained(COPIES, lines, cluster="chance=named"))[-1] == "Ben reads at n3, and gets nothing."

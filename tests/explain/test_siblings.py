@@ -25,6 +25,7 @@ def test_headline_names_all_siblings_and_what_a_write_has_replaced(explained):
     assert story(why)[-1] == "Ben reads at n1, and gets 'milk' and 'eggs'."
 
 
+@pytest.mark.long
 def test_headline_counts_the_siblings_that_have_no_room(explained):
     lines = "; ".join(f"put k {value} as ann" for value in "abcde")
     why = explained(NEVER_REPLACES, f"{lines}; expect get k = e")

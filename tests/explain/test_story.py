@@ -137,6 +137,7 @@ def test_step_has_its_lines_and_what_it_has_changed(found_in):
     assert read.text == "Ben reads at n3. n3 has no copy in `store`."
 
 
+@pytest.mark.long
 def test_read_of_a_check_does_not_get_the_name_of_a_client_that_reads_just_before(found_in):
     found = found_in(
         COPIES, "put k milk as ann; kill n1; restart n1 empty; get k via n1 as ann; check no-lost-writes"
@@ -181,6 +182,7 @@ def test_read_that_has_waited_at_a_paused_node_is_not_taken_for_the_next_one(fou
     assert "gets '1'" not in str(found.steps)
 
 
+@pytest.mark.long
 def test_late_request_for_another_key_names_it(found_in):
     lines = "pause n2; at 0ms put j tea via n2 as ann; at 90ms resume n2; put k tea; expect k at n1 = eggs"
     assert "Ann's write of 'tea' to j arrives at n2." in story(found_in(COPIES, lines))
@@ -196,6 +198,7 @@ def test_copy_that_comes_from_an_answer_says_so(found_in):
     assert "n2 gets the answer to `read` from n1, sent 9" in " ".join(story(found))
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("start", ["at 10ms", "then"])
 def test_story_ends_at_the_line_that_fails_though_other_lines_go_on(found_in, start):
     lines = "put k milk via n1; wait 9ms; cut from n1 to n2; put k tea via n1"
@@ -221,6 +224,7 @@ def test_message_in_an_inbox_is_held_back_and_not_lost(found_in):
     assert "lost" not in str(found.steps)
 
 
+@pytest.mark.long
 def test_message_is_not_lost_if_its_duplicate_is(found_in):
     methods = COPIES.replace(
         "await self.majority(self.keep, key, value", "self.send('n2', self.keep, key, 'a'"
@@ -236,6 +240,7 @@ def test_kill_is_told_if_a_request_has_met_the_dead_node(found_in):
     assert story(found)[0] == "n1 is killed."
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("first", "second", "blamed"), [("n3", "n1", "Ben"), ("n1", "n3", "Ann")])
 def test_of_two_equal_writes_that_failed_the_headline_has_the_one_that_was_read(
     found_in, first, second, blamed
@@ -249,6 +254,7 @@ def test_of_two_equal_writes_that_failed_the_headline_has_the_one_that_was_read(
     assert found.headline.startswith(f"{blamed} wrote 'milk'")
 
 
+@pytest.mark.long
 def test_client_keeps_the_name_of_its_line_when_events_have_none(scenario_of):
     lines = "partition n3 | n1 n2; put k milk via n1 as zoe; get k via n3 as yan; check linearizable"
     found = explain(scenario_of(COPIES, lines, cluster="chance=named"))

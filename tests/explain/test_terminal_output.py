@@ -27,6 +27,7 @@ def width(text):
     return sum(2 if unicodedata.east_asian_width(character) in "WF" else 1 for character in text)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("columns", [40, 80])
 def test_wide_characters_fit(explained, columns):
     assert max(width(row.text) for row in report_rows(explained(WIDE, STALE), columns, None)) <= columns

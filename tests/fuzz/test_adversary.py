@@ -136,6 +136,7 @@ def test_values_come_in_no_order_and_repeat_only_in_some_runs():
     assert repeats == {False, True}
 
 
+@pytest.mark.long
 def test_a_bug_of_the_search_is_not_blamed_on_the_design(monkeypatch):
     monkeypatch.setattr(adversary.Adversary, "_notice", lambda *_: 1 / 0)
     run = next(played(config_of(example("abd")), 1))

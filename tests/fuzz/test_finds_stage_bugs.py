@@ -243,6 +243,7 @@ def test_an_endless_loop_in_the_stage_counts_as_its_bug() -> None:
     assert "endless loop" in found.sentence
 
 
+@pytest.mark.long
 def test_a_run_that_never_ends_is_stopped() -> None:
     class Endless(SimWorld):
         async def heal(self) -> None:
@@ -421,6 +422,7 @@ def test_senseless_arguments_exit_with_2(arguments: list[str], said: str) -> Non
     assert said in result.stderr
 
 
+@pytest.mark.long
 def test_a_bug_in_the_checker_exits_with_2_and_keeps_the_history(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:

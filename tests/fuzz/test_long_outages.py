@@ -75,6 +75,7 @@ def test_few_runs_have_more_keys_than_a_batch_or_may_cost_much():
     assert 0 < sum(schedule.work_max == MOST_WORK for schedule in drawn()) < 60
 
 
+@pytest.mark.long
 def test_a_graded_search_has_fewer_absences_and_no_costly_ones():
     assert max(schedule.first_keys for schedule in drawn(graded=True)) == CHEAP_KEYS_MAX
     assert {schedule.work_max for schedule in drawn(graded=True)} == {USUAL_WORK}
@@ -151,6 +152,7 @@ def test_data_is_lost_in_the_last_absence(start):
     assert times(parts, Kill) == [pytest.approx(1000, abs=5)]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("setback", "kind"),
     [

@@ -58,6 +58,7 @@ def test_a_failure_that_passes_in_another_python_does_not_repeat(calm, passes):
     assert small.repeats != passes
 
 
+@pytest.mark.long
 def test_no_other_python_is_asked_about_a_crash_or_a_failure_that_does_not_repeat_here(calm):
     crash = calm("async def get(self, key): raise KeyError(key)")
     once = Judged(calm().plan, Kind.VIOLATED, "linearizable")

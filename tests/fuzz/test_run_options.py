@@ -30,6 +30,7 @@ def test_a_run_draws_no_fault_that_it_may_not_use(faults):
         assert Fault.DELAY in faults or not options.rivals
 
 
+@pytest.mark.long
 def test_each_outage_extra_ending_and_loss_of_data_is_in_some_runs_and_not_in_most():
     runs = [{*one.outages, *one.extras, *one.endings, one.forgetting} for one in drawn()]
     for part in (*Outage, *Extra, *Ending, *FORGETTING):
@@ -46,11 +47,13 @@ def test_most_runs_are_slow_only_for_a_design_that_has_a_beat_and_waits_for_time
         assert 0 < slow(habits) < 200
 
 
+@pytest.mark.long
 def test_a_slow_turn_takes_as_long_as_the_design_has_waited_or_else_as_one_of_its_timers():
     assert {options.tempo_ms for options in drawn() if options.slow} == {400}
     assert 777 in {options.tempo_ms for options in drawn(habits=Habits([777], [4])) if options.slow}
 
 
+@pytest.mark.long
 def test_a_slow_run_always_takes_nodes_away():
     assert all(options.outages for options in drawn() if options.slow)
     assert not any(options.slow for options in drawn([Fault.SKEW]))
@@ -76,6 +79,7 @@ def test_some_slow_runs_have_a_habit_and_others_do_not(field):
     assert {bool(getattr(options, field)) for options in slow} == {False, True}
 
 
+@pytest.mark.long
 def test_a_long_turn_outlasts_a_timer_that_the_usual_turns_do_not():
     none, *long_ms = sorted({options.long_ms for options in drawn()})
     assert none == 0

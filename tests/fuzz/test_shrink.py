@@ -68,6 +68,7 @@ def after(one_pass, failing, work=math.inf):
     return one_pass(failing.plan, attempts)
 
 
+@pytest.mark.long
 def test_a_headline_tells_a_failed_read_from_a_failed_write(run):
     ending = [*reads("k1"), *reads("k0"), "put z 1 via n1 as e1", "expect result = ok"]
     unread, unwritten = (run(method, writes(9), DOWN, ending=ending) for method in (FULL, REFUSES))
@@ -160,6 +161,7 @@ def test_a_heal_goes_only_if_the_promise_holds_without_it_and_a_restart_stays(ru
     assert len(after(shrink_guided.fewer_heals, run("", STALE, CUT, DOWN, check=check)).fault_lines) == lines
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("method", "read_ms"), [(ALONE, 1010), (FORGETS, 37_510)], ids=["idle", "timer"])
 def test_a_gap_stays_about_as_long_as_the_bug_needs(run, method, read_ms):
     small = shrink(run(method, [STALE[0], "at 600010ms get a via n2 as r1"]))
@@ -182,6 +184,7 @@ def test_no_run_begins_when_the_work_is_used_up(run):
     assert [*map(attempts.fails, plans)] == [True, True, True, False]
 
 
+@pytest.mark.long
 def test_a_slow_machine_gets_the_same_result(run, monkeypatch):
     bad = run(ALONE, STALE + writes(9))
     monkeypatch.setattr(time, "time", count(step=3600).__next__)

@@ -63,6 +63,7 @@ def test_a_change_in_memory_is_followed_by_no_other_reaction_than_a_restart(star
     assert parts.lines() == []
 
 
+@pytest.mark.long
 def test_a_run_has_a_limit_of_reactions_and_a_millisecond_has_one(start):
     parts = reacting(start, Extra.LOSE_MESSAGE)
     follow(parts, [SENDS] * 20, gap_ms=0)
@@ -83,6 +84,7 @@ def test_a_restart_is_left_alone_for_a_while_and_sometimes_gets_a_write(start):
     assert len(parts.operations()) < len(times)
 
 
+@pytest.mark.long
 def test_after_an_answer_from_memory_the_node_restarts_the_asker_is_slow_and_a_rival_writes(start):
     parts = reacting(start, Extra.RESTART_SENDER, react_chance=0, key_writes=99)
     parts.write("n2")
@@ -106,6 +108,7 @@ def test_the_asker_is_not_slowed_without_delays_or_without_a_rival(start, cluste
     assert parts.kinds() == {Fault.RESTART}
 
 
+@pytest.mark.long
 def test_a_node_that_takes_over_gets_a_write_more_often_but_none_from_tired_clients(start):
     parts = start(write_on_news_chance=0.5)
     follow(parts, [SENDS] * 30, "n2", takes_over=True)

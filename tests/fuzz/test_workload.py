@@ -81,6 +81,7 @@ def test_each_node_is_read_when_it_gets_another_value_until_the_faults_end(start
     assert sorted(get.via.name for get in parts.operations(Get)) == ["n1", "n2", "n3"]
 
 
+@pytest.mark.long
 def test_a_run_has_a_limit_of_such_reads(start):
     parts = start(workload=Workload(reads_each_change=True), key_writes=99)
     for _ in range(RELOADS_MAX // 2):

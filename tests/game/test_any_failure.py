@@ -41,6 +41,7 @@ def marked_line(view):
     return "".join(word.text for word in view.code.lines[view.debugging.frame.line - 1])
 
 
+@pytest.mark.long
 def test_scenario_ends_at_its_first_failure(design):
     *_, last = events_of(FailureController(design(READS_ALONE), parse(RUN), "My run"))
     assert (last.title, last.outcome) == ("My run", "loss")
@@ -49,12 +50,14 @@ def test_scenario_ends_at_its_first_failure(design):
     assert "self.read(key)" in marked_line(last)
 
 
+@pytest.mark.long
 def test_request_without_an_answer_ends_with_a_wrong_row(design):
     file = design({'self.call("n1", self.read, key)': "self.sleep(10**9)"})
     *_, last = events_of(FailureController(file, parse(RUN), ""))
     assert (last.debugging.frame.line, last.debugging.diagram.rows[-1].is_wrong) == (0, True)
 
 
+@pytest.mark.long
 def test_scenario_that_passes_now_is_not_called_a_failure(design):
     *_, last = events_of(FailureController(design({}), parse(RUN), ""))
     assert (last.outcome, last.debugging.verdict) == ("win", "This run passes.")

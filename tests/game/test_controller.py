@@ -88,6 +88,7 @@ def test_read_that_waits_for_a_new_leader_says_so_and_its_answer_needs_no_second
     assert (play.view().phase, play.view().text) == ("won", play.level.why)
 
 
+@pytest.mark.long
 def test_game_ends_after_too_many_moves(monkeypatch):
     monkeypatch.setattr(move_history, "MOVES_MAX", 2)
     play = begun("7b")
@@ -112,6 +113,7 @@ def test_game_that_the_checker_cant_judge_doesnt_praise_the_store():
     assert view.text == "Ben got an error. That doesn't show a broken promise. Undo a move, or start again."
 
 
+@pytest.mark.long
 def test_slow_write_that_arrives_after_the_last_move_is_reported():
     view = pick(begun("7b"), "Make a server slow...", "Make n3 slow", "Ann writes bread at n1")
     assert view.picture.said.count("Then the network works for ten seconds. n3 stores bread.")
@@ -266,6 +268,7 @@ def own_level(folder, text=MAJORITY):
     return read_level(folder / "level.toml")
 
 
+@pytest.mark.long
 def test_level_works_for_a_design(tmp_path):
     played = solved(own_level(tmp_path))
     assert played.position.won

@@ -32,6 +32,7 @@ def test_it_opens_on_a_marked_line_and_n_goes_round_all_of_them(tmp_path):
     assert all(one.is_suspect for frame in visited for one in frame.values if one.line == frame.line)
 
 
+@pytest.mark.long
 def test_events_go_forward_in_time_and_back_the_same_way(debug):
     session = debug()
     views = session.events()
@@ -43,6 +44,7 @@ def test_events_go_forward_in_time_and_back_the_same_way(debug):
     assert [session.do("previous event").view for _ in views[1:]] == views[-2::-1]
 
 
+@pytest.mark.long
 def test_request_stops_at_its_def_and_a_message_before_its_line_has_ended(debug):
     session = debug().event("writes 'bread'")
     assert (session.at[1], session.can("follow")) == ("async def put(self, key, value):", False)
@@ -51,6 +53,7 @@ def test_request_stops_at_its_def_and_a_message_before_its_line_has_ended(debug)
     assert (session.do("next line").at[1], session.values[SENDS].is_later) == (SENDS, False)
 
 
+@pytest.mark.long
 def test_diagram_opens_at_any_line_and_stays_until_you_ask_for_a_line(debug):
     session = debug().call("counted")
     before = session.view
@@ -67,6 +70,7 @@ def test_run_in_which_nothing_happens_still_opens(debug):
     assert debug(lines="wait 1ms\n").call("__init__").at[0] == "n1"
 
 
+@pytest.mark.long
 def test_event_without_a_line_shows_the_diagram(debug):
     session = debug().event("n3 is killed")
     debugging = session.view.debugging
@@ -86,6 +90,7 @@ def test_from_a_line_between_two_events_each_key_leads_to_its_neighbor(debug):
     assert session.call("get").do("next event").view.debugging.place.endswith(f", event {count} of {count}")
 
 
+@pytest.mark.long
 def test_lines_go_through_each_turn_of_a_loop_in_both_directions(debug):
     session = debug().call("get")
     assert session.do("previous line").view.notice
@@ -95,6 +100,7 @@ def test_lines_go_through_each_turn_of_a_loop_in_both_directions(debug):
     assert [session.do("previous line").at for _ in forward[1:]] == forward[-2::-1]
 
 
+@pytest.mark.long
 def test_line_of_an_earlier_turn_has_no_values_in_this_one(debug):
     session = debug().call("get").do("next line", "next line")
     assert (session.values["if node == self.me:"].parts[0], session.values[READS].is_later) == ("True", True)
@@ -113,6 +119,7 @@ def test_line_of_a_later_turn_has_no_values_in_this_one(debug):
     assert (READS in session.values, "return found" in session.values) == (False, True)
 
 
+@pytest.mark.long
 def test_message_leads_to_its_method_on_another_server_and_back(debug):
     session = debug().call("put").do("next line", "follow")
     assert [entry.partition(" ms ")[2] for entry in sorted(session.entries, key=lambda entry: entry[4:])] == [
@@ -124,6 +131,7 @@ def test_message_leads_to_its_method_on_another_server_and_back(debug):
     assert session.do("to the caller").view.notice
 
 
+@pytest.mark.long
 def test_only_call_of_a_line_needs_no_menu(debug):
     assert debug().call("put", 1).do("next line", "follow").at == ("n2", STORES)
 
@@ -134,6 +142,7 @@ def test_message_that_never_arrives_leads_nowhere(debug):
     assert (session.at, "starts no method" in session.view.notice) == (("n2", SENDS), True)
 
 
+@pytest.mark.long
 def test_spawned_method_leads_back_to_its_line(debug):
     session = debug({COUNTS: "self.spawn(self.unused)"}).call("put").do("follow")
     assert (session.at, session.do("to the caller").at) == (("n2", "pass"), ("n2", "self.spawn(self.unused)"))
@@ -151,6 +160,7 @@ def test_helper_returns_before_its_caller_assigns(debug):
     )
 
 
+@pytest.mark.long
 def test_methods_count_their_calls_and_one_that_never_ran_is_no_choice(debug):
     session = debug().do("methods")
     assert {"put line 8 2 calls", "get line 19 1 call", "unused line 26 never ran"} <= {*session.entries}
@@ -177,6 +187,7 @@ def test_each_of_many_calls_can_be_reached_and_those_of_the_key_have_their_own_l
     assert f"other{3 * PAGE - 1}" in str(session.pick("Earlier calls").entries)
 
 
+@pytest.mark.long
 def test_variables_of_each_server_go_back_in_time(debug):
     session = debug()
     assert session.variables("n2")["self.store"] == ("store['cart'] = 'bread'",)
@@ -201,6 +212,7 @@ def test_two_names_of_one_list_change_together(debug):
     assert {"one = [1]", "two = [1]"} <= {*session.variables("n1")["Variables of get"]}
 
 
+@pytest.mark.long
 def test_variable_has_the_value_that_the_current_line_gave_it(debug):
     assert debug().call("get").variables("n1")["Variables of get"] == ("key = 'cart'", "found = None")
 
@@ -226,6 +238,7 @@ def test_dead_server_has_only_what_it_has_saved(debug):
     assert (variables["self.store"], variables["Attributes"]) == (("store['cart'] = 'milk'",), ("(empty)",))
 
 
+@pytest.mark.long
 def test_server_without_a_change_in_this_line_shows_its_last_one(debug):
     (_, (title, rows), *_) = debug().variables("n1").items()  # the line's own values come first
     assert (title.startswith("Last change"), rows[-1]) == (True, "self.count = 1 (line 9)")

@@ -49,6 +49,7 @@ def test_in_the_end_the_cards_and_the_walk_show_the_carts():
     assert (ring.zones["n1"], ring.zones["n4"], ring.dead) == ("z1", "z1", ("n2", "n3", "n4"))
 
 
+@pytest.mark.long
 def test_overlap_has_the_customers_requests_and_not_those_of_the_setup():
     groups = [
         (one.confirmed, one.answered, one.both) for one in (sketch("5", moves) for moves in (0, 2, 4, 5))
@@ -94,6 +95,7 @@ def test_heartbeats_are_the_rows_of_the_nodes_tables(moves):
         assert beat.age_ms == pytest.approx(row.age_ms, abs=2)
 
 
+@pytest.mark.long
 def test_cable_can_be_clicked_only_while_its_cut_is_offered():
     play = GameController(level("7"))
     cables = play.view().picture.sketch.cables
@@ -159,6 +161,7 @@ def test_read_from_before_the_ok_isnt_called_wrong():
     assert [one.errands[-1].state for one in game.position.picture.customers] == ["ok", "wrong"]
 
 
+@pytest.mark.long
 def test_heartbeats_in_words_have_each_age_and_the_cut_cables():
     words = sketch("7", 3).in_words
     assert words[3] == "The age of n4's last heartbeat: 1.0 s at n1, 1.0 s at n2, 1.0 s at n3, 1.0 s at n5."
@@ -175,6 +178,7 @@ def test_a_partition_cuts_the_cables_between_its_sides():
     assert [cable.ends for cable in cables if cable.cut] == [("n1", "n3"), ("n2", "n3"), ("n3", "n4")]
 
 
+@pytest.mark.long
 def test_the_overlap_names_its_write_and_its_read_if_there_are_others():
     assert view_after("5", *level("5").solution).picture.sketch.caption == ""
     sketch = view_after("5b", *level("5b").solution).picture.sketch

@@ -52,6 +52,7 @@ def test_cure_ends_with_the_picture_that_was_judged():
     assert after.said.startswith("Then the network works for ten seconds. n3 stores bread. n2 drops the hint")
 
 
+@pytest.mark.long
 def test_messages_that_only_the_cure_sends_arrive_by_themselves():
     said = with_cure(solved(level(2)), cure_of("2")).pictures[3].said
     assert said == "Ben asks n3. n1 stores $40, because the read passes that on. Ben reads $40."
@@ -116,6 +117,7 @@ def test_sentence_says_what_the_move_did(number, moves, said):
     assert said in solved(level(number)).positions[moves].picture.said
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("number", "moves", "server", "shows"),
     [

@@ -31,6 +31,7 @@ def test_saved_win_counts_for_its_chapter(name, tmp_path, monkeypatch):
     assert (ran.exit_code, "this game" in ran.output.lower()) == (0, True), ran.output
 
 
+@pytest.mark.long
 def test_site_judges_a_saved_win_too(tmp_path):
     assert Exercises(tmp_path).break_it(4, solved(level("4")).scenario())["broken"]
 
@@ -42,6 +43,7 @@ def test_saved_game_that_misses_the_goal_is_no_win():
     assert "--second" not in result.output
 
 
+@pytest.mark.long
 def test_win_with_more_than_the_levels_moves_is_refused():
     put("more.scenario", solved(level("4")).scenario().replace("kill n3", "kill n5\nkill n3\nkill n6"))
     result = kvlab("break 4 more.scenario")
@@ -54,6 +56,7 @@ def test_typed_scenario_that_fails_leads_to_the_level_with_its_promise():
     assert "kvlab break 5 --play --second" in kvlab(f"break 5 {chapter(5).file('break.scenario')}").output
 
 
+@pytest.mark.long
 def test_win_offers_the_harder_level_once():
     levels = Levels(chapter(5), lambda *_: "")
     for name, offers_another in (("5", True), ("5b", False)):
@@ -84,6 +87,7 @@ def test_plain_game_has_the_picture_in_words_and_hides_the_carts():
     assert "The picture: Clockwise from 0, the ring has: n5 in z2," in said
 
 
+@pytest.mark.long
 def test_win_of_level_10_without_bens_read_is_no_win_in_the_game_but_still_counts_as_a_file():
     game = after(
         "10",

@@ -41,6 +41,7 @@ def again(*arguments):
 # -- whose it is ---------------------------------------------------------------------------------
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("file", "class_list"),
     [
@@ -144,6 +145,7 @@ def test_separator_inside_a_name_is_no_riddle(files, class_list, expected, grade
 # -- questions and answers -----------------------------------------------------------------------
 
 
+@pytest.mark.long
 def test_answer_holds_for_every_later_run(grade):
     class_list, sent = (
         "Name,ID\nNora Vale,1\nOmar Tarn,2\n",
@@ -215,6 +217,7 @@ def grade_with_a_mail_from_a_namesake(grade):
     return grade({"leeann_1_901_store.py": GOOD, "roebo_3_903_store.py": GOOD}, NAMESAKES, "later")
 
 
+@pytest.mark.long
 def test_namesakes_have_no_grade_to_import_while_a_file_may_be_theirs(grade):
     done = grade_with_a_mail_from_a_namesake(grade)
     assert [row[1] for row in rows(OUT / "canvas.csv")[2:]] == ["3"]
@@ -223,6 +226,7 @@ def test_namesakes_have_no_grade_to_import_while_a_file_may_be_theirs(grade):
     assert (what, question.endswith("Is it Lee, Ann (1) or Lee, Ann (2)?")) == ("Ann Lee", True)
 
 
+@pytest.mark.long
 def test_answer_leaves_no_trace_of_the_name_that_was_in_question(grade):
     grade_with_a_mail_from_a_namesake(grade)
     answer("2")
@@ -241,6 +245,7 @@ def test_name_that_two_students_have_is_refused_with_both_of_them(file, line, gr
     assert (done.exit_code, "Is it Lee, Ann (1) or Lee, Ann (2)?" in said(done)) == (2, True)
 
 
+@pytest.mark.long
 def test_folder_that_may_have_several_students_is_a_question(grade):
     files = {"Monday/ann/store.py": GOOD, "Monday/ben/store.py": POOR, "cho/store.py": POOR}
     assert "as Monday/FOLDER" in said(grade(files))
@@ -264,6 +269,7 @@ def test_late_file_of_canvas_is_a_later_attempt_than_one_that_was_on_time(grade)
     assert points() == {"leeann": "4"}
 
 
+@pytest.mark.long
 def test_date_that_cannot_be_read_is_a_question_if_it_decides(grade):
     old, last = (f"9-5 - Nora Vale - {day} déc. 2026 1540/store.py" for day in (9, 20))
     assert grade({last: POOR}).exit_code == 0
@@ -434,6 +440,7 @@ def test_python_that_is_older_than_the_site_gives_no_zero_for_newer_syntax(grade
     assert points() == {"bo": "0"}
 
 
+@pytest.mark.long
 def test_student_with_one_ungraded_chapter_of_two_is_in_no_file_to_import(grade, monkeypatch):
     def check_piece(chapter, piece, **_):
         return msgspec.structs.replace(
@@ -491,6 +498,7 @@ def test_correction_settles_a_submission_that_cannot_be_graded(grade):
     assert points("grades.csv") == {"ann": "9", "bo": "16"}
 
 
+@pytest.mark.long
 def test_correction_of_one_chapter_doesnt_settle_a_file_that_may_have_the_other(grade):
     files, options = (
         {"ann/final.7z": "", "bo/store.py": GOOD},
@@ -552,6 +560,7 @@ def test_class_list_is_never_replaced_by_a_result(grade):
     )
 
 
+@pytest.mark.long
 def test_each_grade_that_fell_is_named_and_the_last_table_is_kept(grade):
     grade({"leeann_1_901_store.py": GOOD, "roebo_2_902_store.py": GOOD, "foxcy_3_903_store.py": POOR})
     class_list = CANVAS.format("Lab (7)", 16) + '"Lee, Ann",1,A,\n"Roe, Bo",2,A,\n"Fox, Cy",3,A,\n'
@@ -695,6 +704,7 @@ def test_moodle_cannot_import_points_into_a_scale(grade):
     assert (done.exit_code, "has a scale" in said(done), (OUT / "moodle.csv").exists()) == (1, True, False)
 
 
+@pytest.mark.long
 def test_brightspace_needs_only_a_username_and_blackboard_needs_quotes(grade):
     grade(
         {"Nora Vale/store.py": GOOD}, "Username,Last Name,First Name,End-of-Line Indicator\n#nv,Vale,Nora,#\n"
@@ -704,6 +714,7 @@ def test_brightspace_needs_only_a_username_and_blackboard_needs_quotes(grade):
     assert (OUT / "blackboard.csv").read_text().splitlines()[1] == '"Vale","Nora","nora_vale","16"'
 
 
+@pytest.mark.long
 def test_file_from_a_later_folder_replaces_the_earlier_one_with_a_note(grade):
     Path("later/Ann Lee").mkdir(parents=True)
     note = "graded later: Ann Lee/store.py, not class.zip: Ann Lee/store.py"

@@ -71,6 +71,7 @@ def test_task_without_a_main_check_names_no_cap():
     assert UNLESS not in replace(of, project=plain).letter
 
 
+@pytest.mark.long
 def test_site_names_the_cap_in_the_task_and_in_each_milestone_of_a_main_check():
     page = task_for_page(mydb(5).project)
     assert AT_MOST in page["task"]

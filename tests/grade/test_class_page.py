@@ -58,6 +58,7 @@ def page_of(of, done, folder: Path) -> str:
     return unescape((folder / "class.html").read_text(encoding="utf-8"))
 
 
+@pytest.mark.long
 def test_the_first_mistake_of_most_students_comes_before_its_consequences() -> None:
     found = understood(RING, CLASS)
     assert (found.handed_in, found.passed) == (5, 1)

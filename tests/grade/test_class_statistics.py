@@ -47,6 +47,7 @@ def test_check_is_counted_among_the_pieces_that_it_could_try(about):
     assert "1 of 2: Rule 1." in output
 
 
+@pytest.mark.long
 def test_class_that_has_not_written_the_piece_is_not_told_to_go_on(about):
     assert "Go on" not in about("passed,passed", "to do,to do", "broken")[1]
     assert "Go on" in about("passed,passed")[1]

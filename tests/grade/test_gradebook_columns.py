@@ -35,6 +35,7 @@ def imported(name):
     return [row[3:] for row in rows(OUT / f"{name}.csv")]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("system", GRADEBOOKS)
 def test_each_course_system_gets_the_points_in_the_chapter_s_column(grade, system):
     done = grade(DESIGN, gradebook(system, "Chapter 3: Ring"), *MYDB_3)
@@ -66,6 +67,7 @@ def test_name_fits_only_its_exercises(name, keys):
     assert {key for key, of in exercises().items() if is_named_after(f"{name} (7)", of)} == keys
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("system", ["canvas", "blackboard", "brightspace", "moodle"])
 def test_assignment_with_another_name_is_a_question_and_no_new_column(grade, system):
     done = grade(DESIGN, gradebook(system, "Homework 2"), *MYDB_3)
@@ -73,6 +75,7 @@ def test_assignment_with_another_name_is_a_question_and_no_new_column(grade, sys
     assert f"Which column is for mydb-3? It may be {GRADEBOOKS[system][1].format('Homework 2')}" in said(done)
 
 
+@pytest.mark.long
 def test_question_leaves_out_other_chapters_and_begins_with_the_likeliest(grade):
     done = grade(DESIGN, gradebook("canvas", "Lab", "Chapter 2: CAP", "Ring quiz", "ring.py"), *MYDB_3)
     assert "It may be Ring quiz (901), ring.py (901) or Lab (901). Choose" in said(done)
@@ -107,6 +110,7 @@ def test_both_ways_share_the_chapter_s_column_if_both_are_named(grade):
     assert "also fits mydb-3. Name each that counts" in said(done)
 
 
+@pytest.mark.long
 def test_each_way_gets_its_own_column_if_it_has_one(grade):
     assert grade(BOTH_WAYS, gradebook("canvas", "Chapter 3: Ring", "mydb-3"), *BOTH).exit_code == 0
     assert imported("canvas-mydb-3") == [["mydb-3 (901)"], ["10"], ["5"]]

@@ -135,6 +135,7 @@ def test_code_inside_another_text_is_a_question_and_no_zero(name, grade):
     assert (asked(), points(), "other text around it" in said(done)) == ([name], {}, True)
 
 
+@pytest.mark.long
 def test_text_that_is_only_code_is_graded(grade):
     assert (grade({"ann/mine.txt": WRITTEN}).exit_code, points()) == (0, {"ann": "16"})
 
@@ -196,6 +197,7 @@ def test_new_file_is_a_new_question(first, reply, then, container, grade):
     assert run(first) == 0, "the first answer is still there"
 
 
+@pytest.mark.long
 def test_file_that_has_changed_since_you_ignored_it_counts_after_an_ok(grade):
     grade({"ann/store.py": " " * 1_000_001})
     answer("ignore")

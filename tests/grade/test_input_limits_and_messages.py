@@ -48,6 +48,7 @@ def _in_a_folder_of_its_own(tmp_path, monkeypatch):
 # -- files ---------------------------------------------------------------------------------------
 
 
+@pytest.mark.long
 def test_table_of_files_says_what_became_of_each(grade):
     fates = {
         "index.html": ("", "", "not a submission"),
@@ -340,6 +341,7 @@ def test_reports_go_back_only_to_the_students_that_a_system_can_find(grade):
     assert list(OUT.glob("*.zip")) == []
 
 
+@pytest.mark.long
 def test_report_says_what_to_do_next(grade, monkeypatch):
     def check_piece(chapter, piece, **_):
         broken = unchecked(STORE, STORE.piece, 1, Failure(got="no", file=STORE.piece))
@@ -361,6 +363,7 @@ def test_report_says_what_to_do_next(grade, monkeypatch):
     assert "You get" not in di
 
 
+@pytest.mark.long
 def test_report_begins_with_the_points_and_the_file_that_has_earned_them(grade):
     starter = STORE.starter.read_text(encoding="utf-8")
     attempts = {f"9-5 - di - Dec {day}, 2026 340 PM - store.py": POOR for day in (8, 9)}

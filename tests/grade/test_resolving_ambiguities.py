@@ -78,6 +78,7 @@ def test_design_with_the_name_of_another_project_is_not_taken_whatever_else_it_h
     assert gathered(["too-big"])[0] == []
 
 
+@pytest.mark.long
 def test_design_that_fits_no_case_is_named_while_a_case_has_no_work(tmp_path):
     put(tmp_path / "Eli/stale_cache.py", REPAIR)
     put(tmp_path / "Eli/mine.py", SOLUTION)

@@ -94,6 +94,7 @@ def test_a_right_and_an_unreadable_file_are_graded(tmp_path: Path) -> None:
         assert CLASS[student][1] in (tmp_path / "out" / "feedback" / f"{student}.txt").read_text("utf-8")
 
 
+@pytest.mark.long
 @pytest.mark.processes
 def test_each_student_gets_their_own_report(graded: Path) -> None:
     for student, (_, said) in CLASS.items():
@@ -243,6 +244,7 @@ def test_students_with_the_same_name_have_their_own_files() -> None:
     assert names == ["Ann", "ann 2", "Ann 3", "_x", "Lê_ Ánh", "🦉" * 50]
 
 
+@pytest.mark.long
 def test_results_next_to_the_submissions_are_not_graded_as_submissions(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -125,6 +125,7 @@ submission_2:
 """
 
 
+@pytest.mark.long
 def test_gradescope_names_the_students_of_each_folder_in_a_list(tmp_path: Path) -> None:
     all_ = found(
         tmp_path,
@@ -446,6 +447,7 @@ Student,ID,SIS User ID,SIS Login ID,Section,Chapter 1: Hash map (4711),Chapter 7
 WHO = ["Student", "ID", "SIS User ID", "SIS Login ID", "Section"]
 
 
+@pytest.mark.long
 def test_canvas_gets_its_own_columns_back_with_scores_in_its_points(grade: Any, tmp_path: Path) -> None:
     files = {
         "doeann_101_9001_store.py": "a = 1 #16",
@@ -510,6 +512,7 @@ def test_canvas_knows_its_students_also_if_your_list_is_from_elsewhere(grade: An
     assert rows(tmp_path / "reports" / "canvas.csv")[2] == ["Ann Lee", "101", "", "16"]
 
 
+@pytest.mark.long
 def test_points_from_a_person_survive_the_next_run(grade: Any, tmp_path: Path) -> None:
     """They also count if nothing was handed in, or if a check fails."""
     files = {"doeann_101_9001_store.py": "a = 1 #3"}
@@ -566,6 +569,7 @@ def test_correction_that_makes_no_sense_is_named_before_the_grading(
     assert line.strip(",").replace(",", ", ") in done.output
 
 
+@pytest.mark.long
 def test_table_that_you_have_changed_is_kept(grade: Any, tmp_path: Path) -> None:
     files = {"ann/store.py": "a = 1 #3"}
     assert "You have changed" not in grade(files).output + grade(files).output
@@ -755,6 +759,7 @@ def test_moodle_can_hide_the_names(grade: Any, tmp_path: Path) -> None:
     assert rows(tmp_path / "reports" / "moodle.csv")[1] == ["Participant 501", "", "5", "10", "-"]
 
 
+@pytest.mark.long
 def test_reports_under_a_name_that_a_student_no_longer_has_are_removed(grade: Any, tmp_path: Path) -> None:
     feedback = tmp_path / "reports" / "feedback"
     grade({"doeann_101_9001_store.py": "a = 1 #16"})
@@ -809,6 +814,7 @@ def test_student_that_is_not_in_the_class_list_is_graded_and_reported(grade: Any
     assert rows(tmp_path / "reports" / "table.csv")[2][:3] == ["zoe", "", "9"]
 
 
+@pytest.mark.long
 def test_names_cannot_run_in_a_spreadsheet_or_change_the_terminal(grade: Any, tmp_path: Path) -> None:
     names = ["=HYPERLINK(1)", " =1+1", "@SUM(1)", "an\x1b[2Jn", "Ann-Lee"]
     done = grade({f"{name}/store.py": "a = 1 #8" for name in names})
@@ -817,6 +823,7 @@ def test_names_cannot_run_in_a_spreadsheet_or_change_the_terminal(grade: Any, tm
     assert written == {"'=HYPERLINK(1)", "' =1+1", "'@SUM(1)", "an?[2Jn", "Ann-Lee"}
 
 
+@pytest.mark.long
 def test_folder_name_that_is_not_utf_8_is_still_a_name(grade: Any, tmp_path: Path) -> None:
     """Some programs unzip names as Windows once wrote them."""
     folder = tmp_path / "all" / os.fsdecode(b"J\xfcrgen")
@@ -843,6 +850,7 @@ def broken(piece: Path, kind: str) -> PieceVerdict:
     return PieceVerdict(1, "Hash map", str(piece), 1, (), broken="KeyError: 'n4'")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     "kind", ["the process ends", "the disk is full", "a check fails by itself", "pytest fails"]
 )

@@ -38,6 +38,7 @@ def test_name_or_id_is_found_as_people_write_it(name, student, grade):
     assert [row[1] for row in rows(OUT / "files.csv") if row[0].endswith(name)] == [student], done.output
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     "name",
     ["2026_hw4", "7312_ko7", "7312_Kasia_2", "7312_Omar_Tarn", "7312_7317_hw4", "3_hw4", "Nora Vale (3)",
@@ -72,6 +73,7 @@ def test_student_that_looks_a_little_like_such_a_row_stays(first, name, tmp_path
     assert [one.name for one in read_class(path).rows] == [name, "Nora Vale"]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("is_first", [False, True])
 @pytest.mark.parametrize("known_as", [("nv12", "ot3", "pw9"), ("Nora Vale", "Omar Tarn", "Pia Wren")])
 def test_grades_of_github_classroom_link_its_logins_to_your_list(known_as, is_first, grade):

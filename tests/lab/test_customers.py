@@ -31,6 +31,7 @@ def test_keys_alone_make_two_siblings_show_them_and_resolve_them():
         assert values(keys) == {(b"milk,bread,eggs",)}
 
 
+@pytest.mark.long
 def test_ann_keeps_her_context_at_another_server_and_a_saved_script_does_too():
     with open_lab(6) as keys:
         keys.press("V 5 w w")
@@ -51,6 +52,7 @@ def test_a_customer_whose_server_dies_stays_on_their_side():
         assert keys.lines[-1] == "get cart:42 via n1 as ben"
 
 
+@pytest.mark.long
 def test_a_click_chooses_the_customer_and_then_their_server():
     with open_lab(6) as keys:
         assert "▶ Ben" in keys.click("Ben")
@@ -83,6 +85,7 @@ def test_each_stage_takes_a_write_from_each_side(stage):
         assert (ann.via in keys.model.groups[0], ben.via in keys.model.groups[1]) == (True, True)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("stage", "pressed", "advice"),
     [
@@ -99,6 +102,7 @@ def test_a_refusal_names_the_key_that_helps(stage, pressed, advice):
         assert advice in keys.press(pressed)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("stage", "lines", "advice"),
     [
@@ -148,6 +152,7 @@ def test_a_copy_with_a_replaced_sibling_and_a_new_one_is_only_partly_old():
     assert (screen.count("partly old"), screen.count("old copy")) == (2, 0)
 
 
+@pytest.mark.long
 def test_two_siblings_on_a_small_card_do_not_look_like_one_cart():
     with open_lab(6) as keys:
         assert keys.press("p O W W w c w").count("and also") == 2
@@ -158,6 +163,7 @@ def test_a_read_of_one_value_gets_no_advice():
         assert "merges" not in keys.press("g")
 
 
+@pytest.mark.long
 def test_a_fresh_cluster_begins_with_ann():
     with open_lab(2) as keys:
         keys.press("c X w")
@@ -171,6 +177,7 @@ def test_ben_pays_from_a_gift_card_that_he_has_not_read_yet():
         assert keys.lines[-1] == "put card:7 80 via n5 as ben"
 
 
+@pytest.mark.long
 def test_only_a_count_of_bad_answers_is_red():
     with open_lab(5, r=1, w=1) as keys:
         keys.press("p O w c g")
@@ -236,6 +243,7 @@ def test_the_first_page_of_help_has_the_chapters_own_keys(stage, rows):
         assert ("o See the ring" in screen) == (stage > 2)
 
 
+@pytest.mark.long
 def test_a_read_that_finds_the_write_without_an_ok_gets_no_excuse():
     with open_lab(2) as keys:
         screen = keys.type("partition n1 | n2 n3", "put cart:42 eggs via n2", "get cart:42 via n2")
@@ -243,6 +251,7 @@ def test_a_read_that_finds_the_write_without_an_ok_gets_no_excuse():
     assert "may miss it" not in screen
 
 
+@pytest.mark.long
 def test_an_error_that_no_cut_and_no_dead_replica_explains_gets_no_advice():
     with open_lab(5) as keys:
         screen = keys.type("kill n5", "lose n3 100%", "put cart:42 eggs via n3")

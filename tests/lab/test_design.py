@@ -85,6 +85,7 @@ def test_a_sentence_says_what_became_of_a_call(mine, fault, said):
     assert said in reader.said
 
 
+@pytest.mark.long
 def test_a_read_may_find_either_of_two_writes_that_overlap():
     with Reader(declared(example("abd")), nodes=3) as reader:
         reader.run.world.submit(lambda _: reader.run.do(parse_line("put k milk via n2")))

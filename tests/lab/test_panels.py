@@ -21,6 +21,7 @@ def test_a_large_window_has_four_panels_until_you_press_l():
         assert "L one picture" in keys.screen
 
 
+@pytest.mark.long
 def test_no_panel_draws_over_its_frame():
     with open_lab(6, LARGE) as keys:
         rows = keys.canvas.text()
@@ -131,6 +132,7 @@ def test_the_cursor_keys_work_in_a_prompt():
     lab(test, sim(5))
 
 
+@pytest.mark.long
 def test_a_ring_with_more_arcs_than_cells_is_gray():
     for vnodes, is_gray in ((16, False), (50, True)):
         with open_lab(3, nodes=5, vnodes=vnodes) as keys:

@@ -96,6 +96,7 @@ def test_a_step_that_is_done_by_hand_counts():
         assert reader.tour.offer(reader.model).number == 5
 
 
+@pytest.mark.long
 def test_half_a_step_by_hand_leaves_the_other_half():
     with Reader(8, **QUICK) as reader:
         reader.enter()

@@ -102,6 +102,7 @@ def test_order_of_moves_at_different_servers_doesnt_matter():
     assert fingerprint_after("4", "kill n1", "kill n2") != fingerprint_after("4", "kill n1", "kill n3")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("name", "one", "other"),
     [

@@ -105,6 +105,7 @@ def test_an_old_value_after_a_delete_names_the_delete():
     assert sentence.startswith("Ann gets milk. That misses Ben's delete")
 
 
+@pytest.mark.long
 def test_a_second_lost_disk_is_beyond_each_promise():
     wipes = [f"{verb} {node}" for verb in ("kill", "restart") for node in ("n1", "n2", "n3")]
     assert said(9, "put cart:42 milk", *wipes, "wait 5s", "get cart:42", nodes=3).endswith(

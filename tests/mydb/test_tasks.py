@@ -44,6 +44,7 @@ def test_last_tip_says_where_its_other_functions_come_from():
     )
 
 
+@pytest.mark.long
 @each_task
 def test_only_chapter_2_asks_for_a_line_that_declares_promises(of):
     tips = [tip.text for milestone in of.milestones for tip in of.tips(milestone.name)]

@@ -213,6 +213,7 @@ def test_bank_says_that_payments_are_lost_with_most_of_its_files(case: Case) -> 
     assert "Any write that no node but n1 or n2 had is lost" in note
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("stage", [10])
 @pytest.mark.parametrize("promises", [Promises(lost=True), Promises(owed=Place(term=9, index=9))])
 def test_node_of_the_bank_counts_as_gone_until_it_has_the_log_again(case: Case, promises: Promises) -> None:
@@ -250,6 +251,7 @@ def test_files_that_were_set_aside_before_stay(case: Case) -> None:
     assert len(list(case.folder.glob("*/n1.sqlite"))) == 2
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("stage", [5, 10])
 def test_kvlab_takes_no_side_between_two_clusters_with_as_many_files(case: Case, stage: int) -> None:
     erase(case.folder / "n3.sqlite")

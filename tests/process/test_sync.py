@@ -57,6 +57,7 @@ def test_each_sync_is_of_the_log_and_the_first_also_of_new_folders(tmp_path, mon
     assert done == [folder, folder.parent, tmp_path, log_of(file), log_of(file)]
 
 
+@pytest.mark.long
 def test_a_sync_that_fails_confirms_nothing(tmp_path, monkeypatch) -> None:
     def fail(opened):
         raise OSError(errno.EIO, "Input/output error")

@@ -242,6 +242,7 @@ def test_error_names_its_line_with_what_was_printed(tmp_path: Path, name: str) -
     assert found.printed[-1].endswith(" ms: here")
 
 
+@pytest.mark.long
 def test_file_that_is_no_node_is_a_problem(tmp_path: Path) -> None:
     (piece := tmp_path / "mine.py").write_text("import kvlab\nif True\n")
     found = graded(BIG, piece)

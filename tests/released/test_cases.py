@@ -77,6 +77,7 @@ def test_download_of_the_site_brings_its_wins_and_its_repair(tmp_path, monkeypat
     assert [kvlab(f"break {key}").exit_code for key in (1, 3, "stale-cache")] == [0] * 3
 
 
+@pytest.mark.long
 def test_each_field_of_a_recording_is_read_back(enter):
     enter("recordings")
     _, *stored = map(json.loads, Path("trees.kvlab").read_bytes().splitlines())

@@ -62,6 +62,7 @@ def test_a_held_message_reaches_a_node_that_has_restarted_but_crosses_no_partiti
     assert got(cluster, lines) == ["", "a", ""]
 
 
+@pytest.mark.long
 def test_a_share_of_the_messages_is_late_by_itself(cluster):
     on_time = got(cluster, "hold add to n2 share=50% late=10s; " + "; ".join(["put k a via n1"] * 60))[1]
     assert 20 < len(on_time) < 40

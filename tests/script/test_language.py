@@ -102,6 +102,7 @@ def test_file_of_printed_commands_can_be_read_back(first: StartCluster, others: 
     assert parse(text.encode()).commands == (first, *others)
 
 
+@pytest.mark.long
 @given(st.binary(max_size=200))
 def test_no_bytes_crash_the_parser(data: bytes) -> None:
     assert all(problem.message for problem in _problems(data))

@@ -214,6 +214,7 @@ def test_a_node_that_one_other_still_hears_is_not_suspected() -> None:
     assert not [event for event in told if isinstance(event, events.Believed)]
 
 
+@pytest.mark.long
 def test_both_sides_of_a_partition_declare_each_other_failed_and_recover() -> None:
     async def body(world: SimWorld) -> None:
         await world.sleep(1)
@@ -264,6 +265,7 @@ def test_a_new_node_asks_its_one_seed_about_all_others() -> None:
     assert first.at_ms < ready.at_ms
 
 
+@pytest.mark.long
 def test_a_node_that_leaves_has_left_and_not_failed() -> None:
     """Pitfall 21: an old table doesn't bring it back."""
     told: list[AnyEvent] = []

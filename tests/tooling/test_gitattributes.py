@@ -2,6 +2,8 @@
 
 from pathlib import Path
 
+import pytest
+
 from kvlab.web.figures import FIGURES
 from kvlab.web.publish.predictions import ASKED
 from kvlab.web.publish.reference import DOCS, PAGES
@@ -21,6 +23,7 @@ def matching(patterns):
     return {path.resolve() for pattern in patterns for path in ROOT.glob(pattern)}
 
 
+@pytest.mark.long
 def test_marked_files_are_the_generated_ones():
     generated = {(DOCS / name).resolve() for name in PAGES} | matching(WITHOUT_A_LIST)
     generated |= {(RECORDINGS / f"{name}.json").resolve() for name in FIGURES}

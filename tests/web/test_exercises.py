@@ -97,6 +97,7 @@ def test_scenario_with_a_mistake_is_explained(exercises: Exercises) -> None:
         assert found["lines"][0][0].startswith(said)
 
 
+@pytest.mark.long
 def test_measure_reports_how_far_it_is_and_shows_the_tables(exercises: Exercises) -> None:
     told: list[str] = []
     lines = exercises.measure(3, tell=told.append)["lines"]

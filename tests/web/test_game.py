@@ -91,6 +91,7 @@ def test_shared_win_is_watched_step_by_step_and_is_never_the_players():
     assert not any(turn["win"] or turn["moves"] for turn in turns)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("shared", [False, True])
 @pytest.mark.parametrize(
     ("more", "why"),
@@ -107,6 +108,7 @@ def test_link_with_other_moves_than_the_levels_is_refused_and_the_level_begins(m
     assert turn | {"refusal": ""} == start
 
 
+@pytest.mark.long
 def test_a_repair_runs_only_when_the_player_chooses_it_and_never_for_a_link():
     moves = level_of(exercise("stale-cache")).solution
     opened = ask("open", number="stale-cache", moves=moves, shared=True, repair="1 / 0")["view"]

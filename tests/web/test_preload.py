@@ -5,12 +5,15 @@ from __future__ import annotations
 import shutil
 from pathlib import Path
 
+import pytest
+
 from kvlab.web.publish.preload import preload
 
 LIVE = Path(__file__).parents[2] / "docs" / "live"
 PAGE = """<html><head></head><body>%s<script src="../live/page.js" type="module"></script></body></html>"""
 
 
+@pytest.mark.long
 def test_page_with_a_figure_names_all_its_scripts_and_others_stay_as_they_are(tmp_path: Path) -> None:
     shutil.copytree(LIVE, tmp_path / "live")
     pages = {"plain": PAGE % "", "gossip": PAGE % '<figure data-figure="rumor"></figure>'}

@@ -91,6 +91,7 @@ def test_one_server_of_three_gets_no_crown_and_takes_no_payment() -> None:
     assert "knows no leader" in reader.does(ANN).said
 
 
+@pytest.mark.long
 def test_a_payment_on_two_of_three_servers_is_erased() -> None:
     reader = Reader("pencil_and_ink").does(STEP, STEP, STEP)
     assert [reader.payments(node) for node in reader.pages] == [*2 * [[("Ann $60", "pencil")]], []]

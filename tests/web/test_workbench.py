@@ -108,6 +108,7 @@ def test_failure_that_the_fuzzer_finds_is_drawn_with_its_line():
     assert (run["error_line"], run["diagram"]["rows"][-1]["is_wrong"]) == (0, True)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("old", "new", "line"),
     [

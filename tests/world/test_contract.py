@@ -184,6 +184,7 @@ def test_a_skewed_clock_expires_keys_before_their_time_until_the_node_restarts(k
     run_in(kind, RING, body)
 
 
+@pytest.mark.long
 def test_damage_to_a_value_affects_only_one_node(kind: str) -> None:
     async def body(world: World) -> None:
         for value in (b"milk", b""):

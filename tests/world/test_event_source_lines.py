@@ -73,6 +73,7 @@ METHODS = {
 }
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("stage", list(METHODS))
 def test_sent_and_stored_events_name_the_method_that_was_running(stage: int) -> None:
     assert places(told_by(stage), stage) == METHODS[stage]

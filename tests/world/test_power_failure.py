@@ -111,6 +111,7 @@ def test_settings_that_cannot_work_are_refused(line, reason) -> None:
 # -- stage 10 --------------------------------------------------------------------------------------
 
 
+@pytest.mark.long
 def test_writes_share_the_syncs_of_a_slow_disk_and_it_costs_no_election() -> None:
     async def client(world, number):
         for _ in range(5):
@@ -186,6 +187,7 @@ async def majority_goes_back(world: SimWorld) -> None:
         await world.restart(node)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("snapshots", [True, False])
 def test_a_node_whose_committed_entries_are_contradicted_stops_and_confirms_nothing(snapshots) -> None:
     async def body(world):

@@ -394,6 +394,7 @@ def losing(kind: type, count: int) -> Fate:
     return fate
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("stage", [3, 4])
 def test_a_driver_without_confirmation_of_the_new_ring_does_not_abort_the_change(stage: int) -> None:
     """A member that doesn't answer may have installed the ring. So it's too late to abort."""
@@ -496,6 +497,7 @@ def is_stream(message: Message) -> bool:
     return isinstance(message, Take) and len(message.copies) > 1
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("stage", [3, 4])
 def test_a_late_copy_does_not_undo_a_newer_write_or_delete(stage: int) -> None:
     """The stream of copies arrives after the writes that followed it."""
@@ -559,6 +561,7 @@ def test_a_freeze_waits_for_writes_in_flight_to_the_new_owner(stage: int) -> Non
     sim(stage, body, nodes=3, n=2)
 
 
+@pytest.mark.long
 def test_a_replaced_driver_does_not_mistake_another_ring_of_the_same_epoch_for_its_own() -> None:
     """n4 is paused before it installs. The others settle, and add n5. When n4 goes on, it must notice
     that."""
@@ -695,6 +698,7 @@ def test_a_read_that_moves_on_to_the_next_replica_during_a_ring_change_finds_the
     sim(4, body, nodes=4, n=2)
 
 
+@pytest.mark.long
 def test_an_operation_during_two_ring_changes_reaches_the_same_number_of_replicas() -> None:
     """Each request of an operation goes to another node, even if the ring changes twice."""
     rings = [RingSpec(0, tuple(Member(NodeId(f"n{i}")) for i in range(1, 9)), 4)]
@@ -734,6 +738,7 @@ def test_writes_go_on_soon_after_a_new_owner_has_died() -> None:
     sim(3, body, nodes=3)
 
 
+@pytest.mark.long
 def test_moving_keys_keep_their_order_of_use() -> None:
     """With a byte budget, the new owner evicts the least recently used keys, as the source would."""
 

@@ -331,6 +331,7 @@ def test_a_no_waits_for_the_disk_too(start):
     assert not [line for line in said if "failed" in line or "another value" in line]
 
 
+@pytest.mark.long
 def test_a_value_that_decays_is_what_the_node_reads(start):
     cluster = start("pass", nodes=1)
     cluster.run("put cart milk\nrot cart at n1")

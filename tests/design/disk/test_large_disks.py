@@ -65,6 +65,7 @@ class Slow(Dynamo):
         assert cluster.get("999", via="n1").value == "milk"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("fill", "turn"),
     [
@@ -82,6 +83,7 @@ def test_endless_start_gets_time_only_for_what_was_saved_and_ends_at_its_line(st
     assert len(ticks) == TICKS_MAX + 2
 
 
+@pytest.mark.long
 def test_each_call_gets_the_time_for_its_own_node(start, ticks):
     slow = "async def get(self, key):\n    for _ in range(5): kvlab.tick()"
     cluster = start(f"async def put(self, key, value):\n    {KEYS}\n{slow}")

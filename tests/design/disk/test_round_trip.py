@@ -241,6 +241,7 @@ def test_a_value_that_would_not_come_back_is_refused_at_its_line(start, design, 
     assert restarted(cluster).get("disk, disk.log").value == "({}, [])"
 
 
+@pytest.mark.long
 def test_a_change_in_place_that_would_not_come_back_gets_no_ok(start):
     cluster = start(body_of("disk.setdefault('a', Peer()).knows.add(eval(value))"), TOP, nodes=1)
     assert cluster.put("k", "1").ok
@@ -262,6 +263,7 @@ def test_a_change_of_what_only_looks_fixed_is_saved(start, value, change, questi
     assert restarted(cluster).get("k").value == "1"
 
 
+@pytest.mark.long
 def test_a_subclass_of_a_collection_arrives_whole_in_a_message_too(start):
     body = """
     async def get(self, key):

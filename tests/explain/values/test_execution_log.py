@@ -258,6 +258,7 @@ WALKS = """
 """
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("change", "followed"), [("pass", execution_log.LONG_CALLS_SEEN), ("self.last = total", 6)]
 )

@@ -76,6 +76,7 @@ def test_a_short_text_is_the_value_with_each_gap_marked(seed, monkeypatch):
         assert agrees(short(copied(value), random.randrange(8, 80), about), entries(value))
 
 
+@pytest.mark.long
 @each_seed(30)
 def test_python_makes_the_same_value_from_its_full_text(seed, monkeypatch):
     random = Random(seed)
@@ -98,6 +99,7 @@ def test_a_timestamp_is_written_to_the_microsecond(seed):
         assert eval(short(time), {"T": START_MS}) == eval(as_python(time)) == time
 
 
+@pytest.mark.long
 def test_values_that_are_equal_but_look_different_are_not_the_same():
     def values():
         parts = [1, True, 1.0, (1, 2), Dot(1, 2), {1}, {True}, {1: 0}, {True: 0}]

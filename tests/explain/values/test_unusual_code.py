@@ -62,6 +62,7 @@ def test_a_crash_at_the_very_end_of_a_wait_happens_again_in_the_saved_run(design
     )
 
 
+@pytest.mark.long
 def test_a_printed_stack_is_no_other_run(found_in):
     found = found_in(FORGETS.replace("LINE", "traceback.print_stack()"), FAILS, "import traceback")
     assert "return None" in lines_of(found)

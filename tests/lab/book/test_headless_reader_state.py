@@ -229,6 +229,7 @@ def test_a_piece_that_passes_leads_on(reader: Reader) -> None:
     assert reader.grader.process.return_value.close.call_count == 2  # the one that checked, and the next
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("number", "button"), [(9, ["Next: Repair"]), (10, ["Read how the chapter ends"])])
 def test_last_chapter_has_no_repair(reader: Reader, number: int, button: list[str]) -> None:
     async def look() -> None:
@@ -240,6 +241,7 @@ def test_last_chapter_has_no_repair(reader: Reader, number: int, button: list[st
     reader.gets(verdict(PASSES), look)
 
 
+@pytest.mark.long
 def test_a_part_that_works_can_be_watched(reader: Reader) -> None:
     async def look() -> None:
         assert f"{first.title}: done. To watch it in the servers, press r." in reader.text
@@ -249,6 +251,7 @@ def test_a_part_that_works_can_be_watched(reader: Reader) -> None:
     reader.gets(replace(verdict(replace(PASSES, name=first.last), *to_do), chapter=10), look)
 
 
+@pytest.mark.long
 def test_a_check_that_was_overtaken_by_a_save_changes_nothing(reader: Reader) -> None:
     async def save() -> None:
         reader.context.page.viewport.scroll(5)
@@ -262,6 +265,7 @@ def test_a_check_that_was_overtaken_by_a_save_changes_nothing(reader: Reader) ->
     reader.gets(verdict(fails(printed=("line",) * 40)), save)
 
 
+@pytest.mark.long
 def test_a_new_verdict_is_shown_from_its_top(reader: Reader) -> None:
     async def save() -> None:
         reader.context.page.viewport.scroll(5)
@@ -338,6 +342,7 @@ def test_nothing_runs_while_your_file_is_being_checked(reader: Reader, press: st
     reader.gets(verdict(fails(**STORY)), early)
 
 
+@pytest.mark.long
 def test_r_asks_before_it_ends_a_cluster_that_you_played_with(reader: Reader) -> None:
     async def run() -> None:
         for line in ("put a 1", "put a 2"):
@@ -513,6 +518,7 @@ def test_failure_shows_before_its_lines_and_w_waits_for_them(designer: Reader) -
     designer.gets(design(TO_DO), save)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("begun", [True, False])
 def test_r_runs_a_design_on_the_nodes_of_its_project(designer: Reader, begun: bool) -> None:
     async def run() -> None:
@@ -543,6 +549,7 @@ def test_w_opens_a_projects_failure_on_the_board(designer: Reader) -> None:
     designer.gets(Grading(exercise("too-big"), designer.piece, whole=False).verdict(), watch)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("passes", [True, False])
 def test_prints_of_a_design_stand_above_its_result(designer: Reader, passes: bool) -> None:
     async def look() -> None:
@@ -766,6 +773,7 @@ def test_a_figure_begins_with_one_value_before_anything_goes_wrong(reader: Reade
     reader(lambda _: BookPage(), play)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("scenario", "ending"),
     [

@@ -351,6 +351,7 @@ def test_a_method_with_the_name_of_one_of_our_messages_is_a_call_like_any_other(
 STALE = ["put cart:42 v1 via n3", "partition n2 | others", "put cart:42 v2 via n3", "get cart:42 via n2"]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     "lie",
     [

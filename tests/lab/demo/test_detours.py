@@ -25,6 +25,7 @@ def test_the_labs_caption_replaces_a_headline_that_may_be_false():
         assert "Both sides still answer reads" in keys.press("right")
 
 
+@pytest.mark.long
 def test_an_open_question_stays_during_a_detour_and_a_picture_is_none():
     with open_demo(5) as keys:
         assert "Ann's cart has three replicas" in keys.press("o")
@@ -43,6 +44,7 @@ def test_the_read_that_goes_back_in_time_is_not_blamed_on_the_clock():
     assert "1 old · 1 lost" in screen
 
 
+@pytest.mark.long
 def test_a_long_notice_takes_the_room_of_the_next_key():
     with open_demo(5) as keys:
         assert "h (heal) doesn't work now: the network is fine." in keys.press("h")

@@ -107,6 +107,7 @@ def test_each_count_of_a_clock_is_on_the_screen_with_its_sign():
         assert clocks.verdict in screen
 
 
+@pytest.mark.long
 def test_the_clocks_are_larger_than_the_carts():
     for view in solved_views(6)[:-1]:
         drawn = draw(view)

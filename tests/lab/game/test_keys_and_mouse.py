@@ -194,6 +194,7 @@ def test_a_game_goes_on_after_ctrl_c(terminal):
     terminal.shows("moves 1", "as you left it")
 
 
+@pytest.mark.long
 def test_q_ends_the_game():
     async def play(pilot, app):
         await pilot.press("q")

@@ -76,6 +76,7 @@ def test_it_needs_neither_color_nor_unicode(size):
             assert not any(style.color or style.bgcolor for row in canvas.styles for style in row)
 
 
+@pytest.mark.long
 def test_a_projector_gets_large_letters():
     view = solved_views(5, True)[0]
     assert is_large("milk", draw(view, (100, 28)))
@@ -105,6 +106,7 @@ def test_the_servers_stay_in_their_places_from_move_to_move(level):
     assert len(places) == len(playing[0].picture.servers)
 
 
+@pytest.mark.long
 def test_a_letter_stands_below_its_server_with_the_key_of_its_offer():
     view = solved_views(5)[3]
     drawn, keys = draw(view), keys_of(view)
@@ -129,6 +131,7 @@ def test_the_cache_is_large_and_the_word_empty_never_is():
         assert "▲ cache" in "".join(drawn.canvas.text())
 
 
+@pytest.mark.long
 def test_in_a_case_no_offer_has_the_key_of_the_code():
     offers = tuple(Offer(str(n), "Let a second pass") for n in range(13))
     keys = [keys_of(replace(solved_views(key)[0], offers=offers)) for key in (2, "stale-cache")]
@@ -184,6 +187,7 @@ def test_without_color_you_see_what_has_changed_what_is_dead_and_what_is_chosen(
     assert screen.count("▶") == 1
 
 
+@pytest.mark.long
 def test_a_design_with_seven_busy_servers_fits_a_large_window():
     view = solved_views(2)[0]
     inbox = tuple(Message("n1", f"accept ballot {ballot} for bread") for ballot in range(4))

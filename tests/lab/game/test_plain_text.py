@@ -78,6 +78,7 @@ def test_a_played_win_is_graded_as_a_typed_one(tmp_path, monkeypatch):
     assert rows[0][-1]
 
 
+@pytest.mark.long
 def test_a_win_that_cannot_be_saved_is_still_a_win_and_says_so(mine):
     file = mine.chapter_folder(chapter(1)) / "break.scenario"
     file.unlink()
@@ -117,6 +118,7 @@ def test_the_tools_have_letters_and_an_empty_line_repeats_everything():
     assert all(words in repeated for words in ("Chapter 1, step 2 of 4", "Servers:", "Tip 1 of 3"))
 
 
+@pytest.mark.long
 def test_after_a_win_the_first_choice_leads_through_the_cure_to_the_next_step():
     done = kvlab("break", 1, "--play", typed=[*digits(1), "1", "1"])
     news = [

@@ -54,6 +54,7 @@ def test_a_game_follows_you_into_your_first_workspace(window, mine):
     assert window().view().moves == 0
 
 
+@pytest.mark.long
 def test_of_two_windows_the_last_move_counts(window):
     first = window(moves=1)
     after(window(), solution(1)[1][0])
@@ -73,6 +74,7 @@ def test_a_defense_comes_back_with_its_marks(window):
     assert (second.view().defense, second.view().notice) == (left.defense, RESUMED_DEFENSE)
 
 
+@pytest.mark.long
 def test_a_finished_level_opens_at_its_start(window):
     win(first := window())
     assert window().view().phase == "won"

@@ -29,11 +29,13 @@ SIZES = ((58, 15), (80, 19), (72, 26), (120, 34), (200, 55), (40, 8))
 THEMES = (Theme(), Theme(color=False), Theme(ascii=True), Theme(color=False, ascii=True), Theme())
 
 
+@pytest.mark.long
 def test_a_value_travels_before_it_is_stored():
     on_cable = [frame for frame in frames(4, MILK) if "milk ▶" in frame and "0 of 3 confirmed" in frame]
     assert any(frame.count("empty") == 3 for frame in on_cable)
 
 
+@pytest.mark.long
 def test_confirmations_are_counted_one_by_one():
     counts = [found[1] for frame in frames(4, MILK) if (found := re.search(r"(\d) of 3 confirmed", frame))]
     assert list(dict.fromkeys(counts)) == ["0", "1", "2", "3"]
@@ -141,6 +143,7 @@ def test_the_ring_stays_in_the_narrow_pane_next_to_a_lesson(size):
     assert size[0] < 64 or re.search(r"n3 +copy 1", shown)
 
 
+@pytest.mark.long
 def test_stage_4_shows_the_walk_past_a_second_token_and_zones_as_boxes():
     assert re.search(r"n4 +copy 2.*\n.*n4 +skipped.*\n.*n2 +copy 3", picture(4, MILK))
     assert re.findall(r"zone (z\d) ┐", picture(4, MILK, nodes=6, zones=3)) == ["z1", "z2", "z3"]
@@ -185,6 +188,7 @@ def test_a_gift_card_needs_no_trees():
     assert "compare trees" not in picture(9, "put card:7 $100")
 
 
+@pytest.mark.long
 def test_a_lone_server_uses_its_room_for_keys():
     shown = picture(1, *(f"put key:{i} milk" for i in range(15)), size=(120, 35))
     assert all(f"key:{i} " in shown for i in range(15))

@@ -403,6 +403,7 @@ def test_show_refuses_what_the_picture_does_not_know(line, why):
         validated(f"cluster stage=3\n{line}")
 
 
+@pytest.mark.long
 def test_the_tour_of_stage_3_ends_with_the_tokens_that_the_lab_and_every_cluster_begin_with():
     with Reader(3) as reader:
         configs = [offer.then.config for offer in reader.offers()]

@@ -87,6 +87,7 @@ def test_the_demo_shows_no_siblings_next_to_the_cut_before_it_asks_about_them():
     assert seen[5] == ["n3 2 < 3", "n4 2 = 2", "the new one dominates"]
 
 
+@pytest.mark.long
 def test_two_siblings_that_one_server_numbered_differ_by_a_gap():
     lines = "put cart:42 milk via n3", "get cart:42 as ben", "put cart:42 bread via n3"
     assert table(picture(6, *lines, "put cart:42 eggs via n3 as ben")) == ["n3 2 ≠ 1 +3", "neither dominates"]

@@ -70,6 +70,7 @@ def test_ascii_replaces_other_characters_without_losing_a_column() -> None:
     assert {sum(map(len, row)) for row in foreign.chars} == {120}
 
 
+@pytest.mark.long
 def test_ascii_has_a_character_for_every_sign() -> None:
     canvas = Canvas((40, 1), Theme(ascii=True))
     canvas.put(0, 0, " ▁▄█ ● n1 → n2 ✓ ⠿ n3₂ …")
@@ -189,6 +190,7 @@ def test_the_header_counts_lost_events() -> None:
         assert "1234 events lost" in compose(view(births(), put(), flood), size, Theme()).text()[0]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("size", SIZES)
 def test_every_page_of_help_fits_its_window(size: tuple[int, int]) -> None:
     for topic in ("", *USAGE):
@@ -288,6 +290,7 @@ def test_a_key_that_does_not_work_is_gray(color: bool) -> None:
         assert style.clear_meta_and_links() == theme.style(shade, BAR)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("kind", ["live", "sim", "replay"])
 def test_the_footer_has_at_most_seven_keys_and_always_help_and_quit(
     kind: Literal["live", "sim", "replay"],

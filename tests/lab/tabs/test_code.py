@@ -111,6 +111,7 @@ def test_each_event_has_a_line_and_yours_come_first(number: int, tmp_path: Path)
     assert yours or number == 7, "gossip has no part in a write"
 
 
+@pytest.mark.long
 def test_your_class_is_not_shown_as_running_while_kvlabs_stands_in_for_it(tmp_path: Path) -> None:
     path, solution = tmp_path / "store.py", loader.chapter(1).file("solution.py").read_text(encoding="utf-8")
     path.write_text(re.sub(r"(def collect.*\n)", r"\1        raise NotImplementedError\n", solution))

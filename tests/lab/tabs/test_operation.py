@@ -201,6 +201,7 @@ def test_a_narrow_window_has_no_lanes() -> None:
     assert any("n1  → n" in line for line in lines)
 
 
+@pytest.mark.long
 def test_the_chosen_event_is_on_the_screen_and_marked() -> None:
     seen = view(births(), late_put(), stage=5)
     assert seen.op is not None

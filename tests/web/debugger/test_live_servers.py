@@ -31,6 +31,7 @@ def test_reader_writes_cuts_kills_and_reads_with_their_own_keys():
     assert act(on("n2", "join"))["run"]["headline"] == "The network has healed."
 
 
+@pytest.mark.long
 def test_box_without_a_change_is_about_the_key_of_its_own_request():
     run = Run(start(put("milk"), put("milk"), put("eggs", key="other"))["run"], "")
     assert cells(run.row("keep('cart'"))["n2"] == ("cart: milk", False)

@@ -83,6 +83,7 @@ def test_project_goes_by_its_own_promises_and_not_by_those_of_the_file(chapter, 
     assert start(*STALE, chapter=chapter)["run"]["headline"] == MISSES + verdict
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("chapter", "wiped", "ending"),
     [
@@ -98,6 +99,7 @@ def test_case_excuses_only_a_fault_that_none_of_its_checks_has(chapter, wiped, e
     assert found["run"]["headline"].endswith(ending)
 
 
+@pytest.mark.long
 def test_value_that_no_customer_wrote_is_not_checked():
     text = edited({"found = None": "return 'tea'"})
     assert start(put("milk"), get("n2"), text=text)["shop"]["tally"].endswith("some reads not checked")
@@ -110,6 +112,7 @@ def test_empty_disk_loses_a_write_and_the_chapter_allows_that():
     assert found["run"]["headline"].endswith("Your file makes no promise after a server lost its data.")
 
 
+@pytest.mark.long
 def test_dead_server_restarts_with_an_empty_disk():
     found = start(put("milk"), on("n2", "kill"), on("n2", "wipe"))
     assert (found["shop"]["servers"]["n2"]["up"], stored(found)["n2"]) == (True, [])
@@ -150,6 +153,7 @@ def test_server_with_the_only_copy_stays():
     assert stored(found)[owner] == ["milk"]
 
 
+@pytest.mark.long
 def test_cable_is_cut_and_fixed():
     cable = {"node": "n1", "peer": "n2"}
     found = start(cable | {"do": "cut_cable"})

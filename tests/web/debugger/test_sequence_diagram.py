@@ -39,6 +39,7 @@ def test_stale_read_is_drawn_from_the_write_to_the_wrong_answer():
     assert cells(run.rows[-2]) == {"n1": ("milk", False)}
 
 
+@pytest.mark.long
 def test_late_message_arrives_in_its_own_row_after_what_has_overtaken_it():
     writes = "put cart milk via n1\nput cart bread via n3"
     run = Run.of(f"slow n1 n2 100ms\n{writes}\nwait 1s\nexpect get cart via n2 = bread", SENDS)
@@ -52,6 +53,7 @@ def test_message_that_is_still_on_its_way_at_the_end_has_no_arrival():
     assert (fates(run.row("keep")), cells(run.row("keep"))) == ({"n2": "in flight"}, {})
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("then", "fate"),
     [
@@ -68,6 +70,7 @@ def test_message_that_waits_at_a_paused_server_is_lost_when_that_one_dies(then, 
     assert fates(Run.of(lines, SENDS).row("keep(")) == {"n2": fate}
 
 
+@pytest.mark.long
 def test_loop_over_the_peers_is_one_row_and_further_rounds_are_a_gap():
     rounds = "for turn in range(7):\n            for peer in self.peers: self.send(peer, self.note, turn)"
     edits = {next(iter(SENDS)): rounds, "unused(self)": "note(self, turn)"}
@@ -109,6 +112,7 @@ def test_single_server_shows_the_request_that_has_pushed_the_key_out():
     assert "gone" in [cell["text"] for cell in run.row("writes 'eggs' to other")["cells"]]
 
 
+@pytest.mark.long
 def test_duplicate_arrives_again():
     run = Run.of("duplicate n1 n2 100%\nput cart milk via n1\nwait 1s\nexpect get cart via n2 = eggs", SENDS)
     assert sum("keep arrives again" in sentence for sentence in run.sentences) == 1
@@ -125,6 +129,7 @@ def test_answer_has_a_row_only_if_it_is_lost_or_an_error():
     assert Run.of(edits=refusing).row("keep raises")["kind"] == "answer"
 
 
+@pytest.mark.long
 def test_answer_of_a_marked_line_has_a_row_because_the_box_only_says_what_is_stored():
     forgets = {"return found": "return await self.call('n2', self.read, key)"}
     forgets["self.count = self.counted()"] = "pass"
@@ -136,6 +141,7 @@ def test_answer_of_a_marked_line_has_a_row_because_the_box_only_says_what_is_sto
     )
 
 
+@pytest.mark.long
 def test_answer_to_a_dead_server_is_no_event():
     run = Run.of(
         "slow n1 n2 10ms\nat 0ms put cart milk via n1\nat 15ms kill n1\nexpect get cart via n2 = eggs"
@@ -153,6 +159,7 @@ wait 1s\nexpect get cart via n2 = bread"""
     assert (fates(leaves), cells(arrives)) == ({"n2": "late"}, {"n2": ("cache: milk", True)})
 
 
+@pytest.mark.long
 def test_of_several_late_answers_only_the_one_that_ends_the_wait_is_drawn_arriving():
     slow = "put cart bread via n1\nslow n2 n1 60ms\nslow n3 n1 30ms"
     run = Run.of(f"{slow}\nat 0ms put cart milk via n1\nat 20ms put cart eggs via n1\nwait 1s")
@@ -160,6 +167,7 @@ def test_of_several_late_answers_only_the_one_that_ends_the_wait_is_drawn_arrivi
     assert {row["node"] for row in arrivals} == {"n2"}
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("lines", "label", "troubles"),
     [
@@ -177,6 +185,7 @@ def test_fault_has_a_row_and_marks_its_servers(lines, label, troubles):
     assert (fault["label"], fault["troubles"]) == (label, troubles)
 
 
+@pytest.mark.long
 def test_compare_and_set_names_its_condition_and_its_refusal():
     cas = {"unused(self):\n        pass": "cas(self, key, old, new):\n        return old is None"}
     run = Run.of("put cart milk if missing via n1\nput cart eggs if bread via n1", cas)
@@ -186,6 +195,7 @@ def test_compare_and_set_names_its_condition_and_its_refusal():
     assert labels == ["'milk' if it's missing", "ok", "'eggs' if it's 'bread'", "no"]
 
 
+@pytest.mark.long
 def test_fault_after_the_wrong_answer_is_not_drawn():
     lines = "put cart milk via n1\nget cart via n1\nkill n2\nskew n3 5s\nrestart n2\ncheck linearizable"
     assert [row["kind"] for row in Run.of(lines).rows] == ["request", "message", "reply", "request", "reply"]
@@ -216,6 +226,7 @@ def test_wrong_copy_ends_with_what_each_server_has():
     }
 
 
+@pytest.mark.long
 def test_large_cluster_has_only_the_servers_that_take_part():
     run = Run.of("put cart milk via n7\nexpect get cart via n1 = milk", SENDS, nodes=8)
     assert run.view["diagram"]["nodes"] == ["n1", "n2", "n7"]

@@ -21,6 +21,7 @@ def parts(frame):
     return next(one for one in frame["values"] if one["line"] == frame["line"])["parts"]
 
 
+@pytest.mark.long
 def test_slider_begins_at_the_first_marked_line_and_each_mark_leads_to_its_values():
     run = Run.of()
     assert run.view["frame"]["step"] == run.view["marked"][0]["step"]
@@ -58,6 +59,7 @@ def test_crash_is_about_the_key_of_its_request_and_comes_before_the_answer():
     assert (run.view["frame"]["step"], run.code(run.view["frame"]["line"])) == (crash["step"], "return 1 / 0")
 
 
+@pytest.mark.long
 def test_message_leads_to_the_line_that_sends_it_before_it_has_any_effect():
     run = Run.of()
     message = run.row("keep('cart', 'bread')")
@@ -68,6 +70,7 @@ def test_message_leads_to_the_line_that_sends_it_before_it_has_any_effect():
     assert copies(stored)["n2"] == "bread"
 
 
+@pytest.mark.long
 def test_request_begins_at_its_def_with_its_arguments():
     run = Run.of()
     frame = run.frame(run.row("writes 'bread'")["step"])
@@ -78,6 +81,7 @@ def test_request_begins_at_its_def_with_its_arguments():
     assert run.frame(frame["steps_of_lines"][str(run.line(COUNTS))])["line"] == run.line(COUNTS)
 
 
+@pytest.mark.long
 def test_step_of_a_row_says_its_sentence_and_any_other_names_its_call():
     run = Run.of()
     assert [run.frame(row["step"])["said"] for row in run.rows] == run.sentences
@@ -90,6 +94,7 @@ def test_frame_is_the_same_in_both_directions():
     assert run.frames() == [run.frame(step) for step in reversed(range(run.view["steps"]))][::-1]
 
 
+@pytest.mark.long
 def test_variables_are_those_of_the_running_server_or_of_the_chosen_one():
     run = Run.of()
     step = run.rows[-1]["step"]
@@ -97,12 +102,14 @@ def test_variables_are_those_of_the_running_server_or_of_the_chosen_one():
     assert variables(run.frame(step, node="n2"))["self.store"] == ["store['cart'] = 'bread'"]
 
 
+@pytest.mark.long
 def test_line_that_has_only_begun_has_not_set_its_variable():
     run = Run.of(edits={SENDS: f"answers = {SENDS}"})
     begun = run.frame(run.row("keep('cart', 'bread')")["step"])
     assert not any(row.startswith("answers") for row in variables(begun)["Variables of put"])
 
 
+@pytest.mark.long
 def test_long_value_is_cut_next_to_its_line_and_whole_on_request():
     long = "x" * 150
     run = Run.of(f"put cart {long} via n2\nexpect get cart via n1 = bread")
@@ -125,6 +132,7 @@ def test_slider_steps_over_a_helper_and_through_only_the_ends_of_a_long_loop():
     assert lines.count(SENDS) == 2  # when it sends, and when it goes on
 
 
+@pytest.mark.long
 def test_method_lists_its_calls_and_the_chosen_one_joins_the_slider():
     run = Run.of()
     methods = {method["name"]: method for method in run.view["methods"]}
@@ -138,6 +146,7 @@ def test_method_lists_its_calls_and_the_chosen_one_joins_the_slider():
     assert entered.sentences == run.sentences
 
 
+@pytest.mark.long
 def test_step_into_a_helper_keeps_the_rest_of_the_slider():
     run = Run.of("put cart milk via n1")
     frame = next(frame for frame in run.frames() if frame["callees"])
@@ -163,6 +172,7 @@ def test_long_list_of_calls_has_pages():
     )
 
 
+@pytest.mark.long
 def test_method_without_a_line_is_no_gap_in_the_record():
     run = Run.of(
         edits={"keep(self, key, value):\n        self.store[key] = value": "keep(self, key, value): ..."}
@@ -175,6 +185,7 @@ def test_file_that_refuses_each_write_is_told_so_when_it_loses_none():
     assert run.view["headline"].endswith("an ok: 1 of 2.")
 
 
+@pytest.mark.long
 def test_bug_in_the_drawing_does_not_hide_the_failure(monkeypatch):
     monkeypatch.setattr("kvlab.web.debugger.session.diagram_of", lambda *_: 1 / 0)
     view = Run.of().view
@@ -194,6 +205,7 @@ def test_run_that_passes_has_no_marks_and_an_earlier_run_is_refused():
         failed.frame(0)
 
 
+@pytest.mark.long
 def test_slider_goes_through_the_lines_of_tasks_also_of_a_canceled_one():
     with_tasks = """import asyncio
         async def copy(peer):
