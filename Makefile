@@ -180,7 +180,8 @@ $(READY): pyproject.toml constraints.txt
 	fi
 	@$(RUN) compileall -q kvlab & $(call install,dev) && wait $$!
 	@# Faster than pip would: on all cores, and without the large parts that the lab hardly uses.
-	@$(RUN) compileall -q -j 0 -x '/(debugpy|mypyc?|pygments/lexers|redis)/' $(VENV)/lib
+	@# As with pip, a package's file that doesn't compile stops nothing.
+	-@$(RUN) compileall -q -j 0 -x '/(debugpy|mypyc?|pygments/lexers|redis)/' $(VENV)/lib
 	@touch $@
 
 $(READY)-%: $(READY)
