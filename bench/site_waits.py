@@ -5,6 +5,7 @@ It has one round, by the clock, and needs quiet cores. Like bench/site.py, it sa
 
 from __future__ import annotations
 
+import os
 import shutil
 import subprocess
 import sys
@@ -84,7 +85,7 @@ def measure() -> Iterator[Figure]:
         click.echo("  left out: it needs the site and Playwright (`make test-site` brings both)", err=True)
         return
     chromium = "chromium-headless-shell" if shutil.which("chromium-headless-shell") else "chromium"
-    if missing_tools(chromium) or (release := _site_of_the_release()) is None:
+    if missing_tools(chromium) or (release := site_of_the_release()) is None:
         return
     from playwright.sync_api import sync_playwright
 
@@ -97,20 +98,23 @@ def measure() -> Iterator[Figure]:
         browser.close()
 
 
-def _site_of_the_release() -> Path | None:
+def site_of_the_release() -> Path | None:
     """Build it once, which takes minutes."""
     folder = ROOT / "build" / f"release-{RELEASE}"
     if not (folder / "built").exists():
-        folder.mkdir(parents=True, exist_ok=True)
+        if folder.exists():  # from a build that didn't end
+            shutil.rmtree(folder)
+        folder.mkdir(parents=True)
         if problem := unpack_release(folder, parts=()):
             click.echo(f"Not measured: the waits on the site, compared with {RELEASE}. {problem}", err=True)
             return None
         link = folder / "docs" / "chapters"  # a zip has no links
         link.unlink()
         link.symlink_to(Path("..", "chapters"))
+        env = os.environ | {"PYTHONPATH": str(folder)}  # an earlier benchmark may have put our code there
         for command in BUILD:
             words = [sys.executable, "-m", *command.split()]
-            subprocess.run(words, cwd=folder, stdout=subprocess.DEVNULL, check=True)
+            subprocess.run(words, cwd=folder, env=env, stdout=subprocess.DEVNULL, check=True)
         (folder / "built").touch()
     return folder / "site"
 
