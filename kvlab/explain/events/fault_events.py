@@ -62,14 +62,13 @@ def _held_up(
     selection: Selection, lines: dict[Position, Step], index: RunIndex, state: NodeState
 ) -> Iterator[Event]:
     """Tell a request to a dead or a paused node as its client has seen it. The node has no step for it."""
+    unmatched = dict(lines)  # equal lines can run in the same millisecond, and each makes one request
     for op in selection.held_up:
         assert selection.findings is not None
-        position = next((position for position, line in lines.items() if has_made(line, op)), None)
-        if (
-            position is None
-            and op.start_ms > selection.record.until_ms - 2 * MARGIN_MS
-            and op != selection.findings.wrong
-        ):
+        position = next((position for position, line in unmatched.items() if has_made(line, op)), None)
+        if position is not None:
+            del unmatched[position]
+        elif op.start_ms > selection.record.until_ms - 2 * MARGIN_MS and op != selection.findings.wrong:
             continue  # it may come right after the failure
         place = index.at(position or state.position_after(op.start_ms, selection.last_step))
         sending = f"{selection.findings.people.of(op)} sends a {name_of_request(op)} to {node_of(op)}"

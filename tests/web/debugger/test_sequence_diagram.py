@@ -247,6 +247,7 @@ LINES = st.one_of(
 @settings(max_examples=25, deadline=None)
 @given(st.lists(LINES, min_size=3, max_size=8))
 @example(["at 0ms put cart milk via n1", "at 0ms slow n1 18ms", "at 0ms put cart milk via n1"])
+@example(["at 0ms put cart milk via n1", "at 0ms put cart milk via n1", "at 0ms kill n1"])
 def test_rows_follow_the_clock_and_each_box_is_what_its_server_has_at_its_step(lines):
     run = Run.of("\n".join(["put cart bread via n1", *lines, "wait 1s"]))
     frames = run.frames()
@@ -256,6 +257,13 @@ def test_rows_follow_the_clock_and_each_box_is_what_its_server_has_at_its_step(l
         assert frames[row["step"]]["row"] == number
         for cell in row["cells"]:
             assert copies(frames[cell["step"]])[cell["node"]] == cell["text"]
+
+
+@pytest.mark.long
+def test_equal_requests_to_a_dead_server_each_stand_at_their_own_line():
+    write = "put cart milk via n1"
+    run = Run.of(f"put cart bread via n1\nkill n1\n{write}\nkill n2\n{write}\nwait 1s")
+    assert [row["kind"] for row in run.rows[-4:]] == ["fault", "gap", "fault", "gap"]
 
 
 @pytest.mark.long
