@@ -125,14 +125,20 @@ def links(f, effect):
     return any(getattr(one, effect) for one in f.ever(e.LinkChanged))
 
 
+def ongoing(f):
+    """Return "cut" and the nodes' states at the time of the answer. A tab still shows its reason later."""
+    states, groups = f.at_anomaly.get(f.op, (set(), ()))
+    return states | ({"cut"} if groups else set())
+
+
 FAULTS = {
     "with slow messages": lambda f: links(f, "delay_ms") or f.ever(e.Believed),
     "with lost messages": lambda f: links(f, "loss"),
     "after a cut": lambda f: any(len(one.groups) > 1 for one in f.ever(e.Partitioned)),
-    "during a cut": lambda f: f.groups,
+    "during a cut": lambda f: "cut" in ongoing(f),
     "after a pause": lambda f: f.ever(e.NodePaused),
-    "with a paused server": lambda f: f.in_state("paused"),
-    "with a dead server": lambda f: f.in_state("down", "starting"),
+    "with a paused server": lambda f: "paused" in ongoing(f),
+    "with a dead server": lambda f: ongoing(f) & {"down", "starting"},
     "after a power failure": lambda f: f.ever(e.NodeKilled, power=True),
     "after a restart": lambda f: any(one.generation for one in f.ever(e.NodeReady)),
     "after a server lost its data": wipes,

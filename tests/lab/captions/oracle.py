@@ -42,6 +42,7 @@ class Facts:
         self.sent, self.landed, self.now_ms = {}, {}, 0.0  # messages by name, and the time on the screen
         self.change = None, None, set()  # the ring before and after the last one, and the keys when it began
         self.may_break_promises = False  # the servers run a wrong file
+        self.at_anomaly = {}  # for each read with a wrong answer: the nodes' states and the cut at that time
         self.by_type, self.parsed = defaultdict(list), {}
 
     def take(self, event):
@@ -102,6 +103,8 @@ class Facts:
                 self.skew[node] = event.skew_ms
             case e.Locked():
                 self.locked[node] = event.missing
+            case e.AnomalyFound():
+                self.at_anomaly[event.request] = set(self.state.values()), self.groups
 
     def all(self, kind, /, **fields):
         """Return the operation's events of this kind, with these fields."""

@@ -361,6 +361,7 @@ STALE = ["put cart:42 v1 via n3", "partition n2 | others", "put cart:42 v2 via n
         "But Ann's [v1] had replaced [v2].",
         "R = 2 with W = 2 allows that.",
         "Chapter 5 makes no promise with a wrong clock.",
+        "Chapter 5 makes no promise with a dead server.",
         "Chapter 5 broke its promise.",
     ],
 )
@@ -373,6 +374,16 @@ def test_the_oracle_objects_to_a_false_accusation(lie):
         == "Ann gets v1. That misses Ann's [v2], which got an ok. R = 1 with W = 2 allows that."
     )
     assert objection(reader.facts, lie).startswith("false")
+
+
+@pytest.mark.long
+def test_an_old_answer_keeps_its_reason_when_the_fault_has_ended():
+    lines = ["put cart:42 v1", "kill cart:42#1", "restart cart:42#1", "kill cart:42#out", "get cart:42"]
+    with Skeptic(3) as reader:
+        for line in [*lines, "restart cart:42#out"]:
+            reader.begin(line, 100)
+    assert not reader.facts.in_state("down", "starting")
+    assert any("makes no promise with a dead server" in text for text in reader.tabs())
 
 
 @pytest.mark.long
