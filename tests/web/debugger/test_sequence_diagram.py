@@ -186,6 +186,13 @@ def test_fault_has_a_row_and_marks_its_servers(lines, label, troubles):
 
 
 @pytest.mark.long
+@pytest.mark.parametrize(("lines", "node"), [("kill n2", "n2"), ("kill n2\nkill n3", "")])
+def test_fault_stands_at_a_server_only_if_it_hits_no_other(lines, node):
+    run = Run.of(f"{lines}\nput cart milk via n1")
+    assert [row["node"] for row in run.rows if row["kind"] == "fault"] == [node]
+
+
+@pytest.mark.long
 def test_compare_and_set_names_its_condition_and_its_refusal():
     cas = {"unused(self):\n        pass": "cas(self, key, old, new):\n        return old is None"}
     run = Run.of("put cart milk if missing via n1\nput cart eggs if bread via n1", cas)
