@@ -47,6 +47,29 @@ def test_ctrl_c_and_sigterm_end_the_lab_like_q(terminal: Terminal, end: str) -> 
     assert not alive
 
 
+SIGNALS_GO_TO_ANOTHER_THREAD = (
+    "import signal, threading; threading.Thread(target=threading.Event().wait, daemon=True).start(); "
+    "signal.pthread_sigmask(signal.SIG_BLOCK, signal.valid_signals()); "
+)
+"""The system may give a signal to any thread. This code lets the rare case happen each time."""
+
+
+@pytest.mark.parametrize("end", ["closed window", "SIGTERM"])
+def test_idle_game_ends_whichever_thread_gets_the_signal(terminal: Terminal, end: str) -> None:
+    terminal.start("1", "--play", name="break", before=SIGNALS_GO_TO_ANOTHER_THREAD)
+    terminal.shows("moves 0")
+    (game,) = nodes_of(terminal)
+    assert any(game.cpu_percent(interval=0.3) == 0 for _ in range(100)), "the game never became idle"
+    if end == "closed window":
+        terminal.tmux("kill-server")
+    else:
+        game.terminate()
+    _, alive = psutil.wait_procs([game], timeout=LIMIT_S)
+    for process in alive:
+        process.kill()
+    assert not alive
+
+
 def test_ctrl_z_stops_the_lab_and_fg_brings_it_back(terminal: Terminal) -> None:
     terminal.start("3", "--nodes", "3", "--world", "sim", shell=True)
     terminal.shows("3/3 up", "milk")

@@ -100,6 +100,8 @@ class TerminalApp(App[T]):
             self.set_interval(1.0, lambda: self._leave_without(server))
         elif not self.is_headless and sys.platform != "emscripten":  # a page has no terminal, and no threads
             threading.Thread(target=_hang_up, daemon=True).start()
+            # Any thread may get a signal, but only this one runs `leave`. So it must not sleep forever.
+            self.set_interval(1.0, lambda: None)
 
     def collect_garbage_rarely(self) -> None:
         """Call this after the start. Looking for garbage in imported code and in events makes keys wait."""
