@@ -111,6 +111,7 @@ def test_lists_are_there_for_each_release():
         "41dd21f1",
         "bb8ca54e",
         "04043527",
+        "6b2333b8",
     }
     assert all(promised(name) for name in LISTS)
     assert set(frozen("withdrawn")) <= {line for name in LISTS for line in frozen(name)}
