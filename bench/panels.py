@@ -55,8 +55,7 @@ def _key_ms(code: Path) -> float:
     with closing(Terminal("lab", "6", "--no-animation", code=code, size=LARGE)) as lab:
         lab.wait_for(AT_REST, lab.started)
         lab.press("w")  # after that, a first visit has the panels too
-        if code == ROOT:
-            lab.wait_for("s06_clocks.py", lab.started)
+        lab.wait_for("s06_clocks.py", lab.started)
         lab.watch(1)
         took = []
         for _ in range(KEYS):

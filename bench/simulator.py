@@ -36,8 +36,10 @@ AT_MOST = 12
 ROOT = Path(__file__).resolve().parent.parent
 PARTS = ("kvlab", "chapters", "docs/designs")
 """What a release needs to run its checks."""
-RELEASE = "04043527"
+RELEASE = "6b2333b8"
 """The commit of the last release."""
+BEFORE_MILESTONES = "04043527"
+"""The commit of 0.9.0. The goals for a reader's waits are fractions of its times, so they stay with it."""
 AT_LEAST = 0.95
 """Times its runs a second. This guards against a slower release, and leaves room for the machine's noise."""
 
@@ -63,10 +65,10 @@ def against_release() -> Iterator[Figure]:
             yield from _compared(Path(folder))
 
 
-def unpack_release(folder: Path, parts: Sequence[str] = PARTS) -> str:
-    """Put these parts of the release into this folder. Return why that's impossible, or ""."""
+def unpack_release(folder: Path, parts: Sequence[str] = PARTS, commit: str = "") -> str:
+    """Put these parts of the last release, or of a commit, into this folder. Return why not, or ""."""
     archive = folder / "release.zip"
-    command = ["git", "-C", str(ROOT), "archive", f"--output={archive}", RELEASE, *parts]
+    command = ["git", "-C", str(ROOT), "archive", f"--output={archive}", commit or RELEASE, *parts]
     try:
         done = subprocess.run(command, capture_output=True, text=True, check=False)
     except FileNotFoundError:

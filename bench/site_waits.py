@@ -1,4 +1,4 @@
-"""How long a reader waits after Check on the site, compared with the last release, and a page's memory.
+"""How long a reader waits after Check on the site, compared with 0.9.0, and a page's memory.
 
 It has one round, by the clock, and needs quiet cores. Like bench/site.py, it says so if a tool is missing.
 """
@@ -21,7 +21,7 @@ import psutil
 
 from bench.figure import Figure, Invariant, Ratio, divided
 from bench.ports import missing_tools
-from bench.simulator import RELEASE, ROOT, unpack_release
+from bench.simulator import BEFORE_MILESTONES, ROOT, unpack_release
 from bench.site import SITE
 from bench.site_failures import PATIENCE_MS
 from kvlab.course.mydb.solutions import solution_text
@@ -100,13 +100,13 @@ def measure() -> Iterator[Figure]:
 
 def site_of_the_release() -> Path | None:
     """Build it once, which takes minutes."""
-    folder = ROOT / "build" / f"release-{RELEASE}"
+    folder = ROOT / "build" / f"release-{BEFORE_MILESTONES}"
     if not (folder / "built").exists():
         if folder.exists():  # from a build that didn't end
             shutil.rmtree(folder)
         folder.mkdir(parents=True)
-        if problem := unpack_release(folder, parts=()):
-            click.echo(f"Not measured: the waits on the site, compared with {RELEASE}. {problem}", err=True)
+        if problem := unpack_release(folder, parts=(), commit=BEFORE_MILESTONES):
+            click.echo(f"Not measured: the waits on the site, compared with 0.9.0. {problem}", err=True)
             return None
         link = folder / "docs" / "chapters"  # a zip has no links
         link.unlink()
@@ -156,8 +156,8 @@ def _milestone_files(chapter: int) -> list[str]:
 def _compared(what: str, ours: Sequence[float], theirs: Sequence[float], goal: float) -> Iterator[Figure]:
     """The ratio is the median of each file's own ratio."""
     yield Figure(what, ours, "s")
-    yield Figure(f"{what}, last release", theirs, "s")
-    yield Ratio(f"{what} / last release", [median(divided(ours, theirs))], at_most=goal)
+    yield Figure(f"{what}, 0.9.0", theirs, "s")
+    yield Ratio(f"{what} / 0.9.0", [median(divided(ours, theirs))], at_most=goal)
 
 
 def _memory(sites: Sites) -> Iterator[Figure]:

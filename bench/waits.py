@@ -1,4 +1,4 @@
-"""How long a reader waits in a terminal, by the clock, compared with the last release and the same file."""
+"""How long a reader waits in a terminal, by the clock, compared with 0.9.0 and the same file."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from tempfile import TemporaryDirectory
 import click
 
 from bench.figure import Figure, Ratio, divided
-from bench.simulator import RELEASE, ROOT, unpack_release
+from bench.simulator import BEFORE_MILESTONES, ROOT, unpack_release
 from bench.verdict import TYPING_S
 from kvlab.course.exercise_interface import mydb
 from kvlab.course.mydb.solutions import solution_text
@@ -106,8 +106,8 @@ def _kvlab(line: str) -> list[str]:
 def measure() -> Iterator[Figure]:
     with TemporaryDirectory(prefix="kvlab-release-") as name:
         release = Path(name)
-        if problem := unpack_release(release, parts=()):
-            click.echo(f"Not measured: the waits, compared with release {RELEASE}. {problem}", err=True)
+        if problem := unpack_release(release, parts=(), commit=BEFORE_MILESTONES):
+            click.echo(f"Not measured: the waits, compared with 0.9.0. {problem}", err=True)
             return
         subprocess.run(
             [sys.executable, "-m", "compileall", "-q", release / "kvlab", ROOT / "kvlab"], check=True
@@ -118,7 +118,7 @@ def measure() -> Iterator[Figure]:
 
 
 def _compared(what: str, ours: Sequence[float], theirs: Sequence[float], at_most: float) -> Iterator[Figure]:
-    yield Ratio(f"{what} / last release", divided(ours, theirs), at_most=at_most)
+    yield Ratio(f"{what} / 0.9.0", divided(ours, theirs), at_most=at_most)
     yield Figure(what, ours, "s")
 
 
@@ -140,12 +140,10 @@ def _saves_in_watch(now: Reader, old: Reader) -> Iterator[Figure]:
                 slow_s, old_s = watch.save(slow, VERDICT)[0], old_watch.save(slow, VERDICT)[0]
                 yield from _compared("verdict on a slow file of mydb-9", [slow_s], [old_s], 0.05)
     what = f"{len(verdicts)} files of milestones"
-    yield Ratio(
-        f"verdict, median of {what} / last release", [median(divided(verdicts, theirs))], at_most=0.25
-    )
+    yield Ratio(f"verdict, median of {what} / 0.9.0", [median(divided(verdicts, theirs))], at_most=0.25)
     yield Figure(f"verdict on {what}", verdicts, "s")
     yield Figure("the same, with its lines", reports, "s")
-    yield Figure("the same, in the last release", theirs, "s")
+    yield Figure("the same, in 0.9.0", theirs, "s")
 
 
 def _commands(now: Reader, old: Reader) -> Iterator[Figure]:

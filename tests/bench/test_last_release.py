@@ -30,7 +30,7 @@ def test_script_imports_only_what_the_release_has(tmp_path, benchmark):
 def small_release(tmp_path, monkeypatch):
     """A release whose whole site is one file, which its own `kvlab` writes."""
 
-    def unpack(folder, parts):
+    def unpack(folder, parts, commit):
         for name in "docs", "chapters", "kvlab":
             (folder / name).mkdir(exist_ok=True)
         (folder / "docs" / "chapters").write_text("../chapters")
