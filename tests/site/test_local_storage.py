@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import json
+import re
 import zipfile
+from hashlib import sha256
 from pathlib import Path
 
 import pytest
 from playwright.sync_api import Page, expect
 
+from tests.released.asking import is_within
 from tests.site.exercise_page import button, downloaded, open_page, write, written
 
 RELEASED = Path(__file__).parents[1] / "released"
@@ -110,6 +113,25 @@ def test_released_design_opens_with_its_version_before_a_reset(page: Page, store
     button(page, "Bring my code back").click()
     [before] = json.loads(stored["kvlab-earlier-design-majority"])
     assert written(page) == before["text"]
+
+
+def test_released_card_is_shown_and_the_checkpoint_and_the_tips_stay(page: Page) -> None:
+    entries = json.loads((RELEASED / "browser-6b2333b8.json").read_bytes())
+    then = json.loads((RELEASED / "expected-6b2333b8.json").read_bytes())["browser"]
+    page.goto("start/")
+    page.evaluate("entries => Object.assign(localStorage, entries)", entries)
+    page.goto("your-database/")
+    picture = page.locator("[data-finale=card] img")
+    expect(picture).to_have_attribute("alt", re.compile(rf"\b{then['days']}\b"))
+    open_page(page, "exercises/?chapter=mydb-1")
+    assert written(page) == json.loads(entries["kvlab-exercise-mydb-1"])["text"]
+
+    now = page.evaluate("({ ...localStorage })")
+    for name in ("kvlab-card", "kvlab-exercise-mydb-1", "kvlab-exercise-mydb-9"):
+        assert is_within(json.loads(entries[name]), json.loads(now[name])), name
+    assert set(entries["kvlab-progress"].splitlines()) <= set(now["kvlab-progress"].splitlines())
+    assert json.loads(now["kvlab-exercise-mydb-1"])["changedSincePass"] == then["changed_since_pass"]
+    assert sha256(json.loads(now["kvlab-card"])["card"]["svg"].encode()).hexdigest() == then["svg"]
 
 
 @pytest.mark.parametrize("path", ["workbench/", "exercises/?chapter=too-big"])
