@@ -21,7 +21,7 @@ def is_begun(text: bytes, chapter: Exercise) -> bool:
     if is_starter(chapter, text_of(text)):
         return False
     if _has_a_starter(chapter):  # a repair may change only a constant
-        return _lines_of(text) not in (_lines_of(chapter.starter_text.encode()), [])
+        return code_lines(text) not in (code_lines(chapter.starter_text.encode()), [])
     return code_of(text.strip()) not in (code_of(chapter.starter_text.encode()), code_of(b""))
 
 
@@ -29,12 +29,12 @@ def is_small_repair(text: bytes, chapter: Exercise) -> bool:
     """Return whether a repair adds so few lines to its case that equal ones mean nothing."""
     if chapter.key in MYDB_STEPS or not _has_a_starter(chapter):
         return False
-    return len(_lines_of(text)) - _lines_kept(text, chapter) <= REPAIR_LINES_MAX
+    return len(code_lines(text)) - _lines_kept(text, chapter) <= REPAIR_LINES_MAX
 
 
 def own_lines(text: bytes) -> list[str]:
     """Return the lines of a reader's database that none of our files has."""
-    return [line for line in _lines_of(text) if line.strip() not in _our_mydb_lines()]
+    return [line for line in code_lines(text) if line.strip() not in _our_mydb_lines()]
 
 
 @cache
@@ -45,19 +45,19 @@ def _our_mydb() -> str:
 @cache
 def _our_mydb_lines() -> frozenset[str]:
     """Return them in both layouts: a text with a syntax error keeps its own."""
-    return frozenset(map(str.strip, [*_lines_of(_our_mydb().encode()), *_our_mydb().splitlines()]))
+    return frozenset(map(str.strip, [*code_lines(_our_mydb().encode()), *_our_mydb().splitlines()]))
 
 
 def may_be_for(text: bytes, project: Exercise) -> bool:
     """Return whether a design of any name can be work on this project. In a case, it has half the starter."""
     if project.key in MYDB_STEPS or not _has_a_starter(project):
         return True
-    return 2 * _lines_kept(text, project) >= len(_lines_of(project.starter_text.encode()))
+    return 2 * _lines_kept(text, project) >= len(code_lines(project.starter_text.encode()))
 
 
 def _lines_kept(text: bytes, chapter: Exercise) -> int:
     """Return how many lines of the starter a piece still has."""
-    matcher = difflib.SequenceMatcher(None, _lines_of(chapter.starter_text.encode()), _lines_of(text))
+    matcher = difflib.SequenceMatcher(None, code_lines(chapter.starter_text.encode()), code_lines(text))
     return sum(block.size for block in matcher.get_matching_blocks())
 
 
@@ -65,7 +65,7 @@ def _has_a_starter(chapter: Exercise) -> bool:
     return isinstance(chapter, ProjectExercise) and bool(chapter.project.starter)
 
 
-def _lines_of(text: bytes) -> list[str]:
+def code_lines(text: bytes) -> list[str]:
     """Return the code in one layout, without comments, docstrings and blank lines."""
     try:
         code = ast.unparse(parsed(text))

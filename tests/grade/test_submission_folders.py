@@ -5,6 +5,7 @@ import pytest
 from kvlab.course.chapters import chapter
 from kvlab.grade.roster.lookup import Names
 from kvlab.grade.uploads.archives import File
+from kvlab.grade.uploads.piece_names import chapter_written
 from kvlab.grade.uploads.student_folders import read_folders
 
 
@@ -68,3 +69,16 @@ def test_win_with_a_students_name_is_theirs():
 )
 def test_versions_and_chapters_of_one_student_stay_together(paths):
     assert students(paths) == {"whole"}
+
+
+def test_comment_makes_no_folder_a_students():
+    paths = {("v1", "ring.py"): b"", ("notes", "plot.py"): b"# (a Node)", ("data", "plot.py"): b"# (a Node)"}
+    found = read_folders([File(path, data) for path, data in paths.items()], Names(), "whole")
+    assert [one.whole for one in found.values()] == ["whole"]
+
+
+def test_docstring_that_quotes_a_piece_is_not_that_piece():
+    code = "".join(f"class {name}: ...\n" for name in chapter(3).asked)
+    assert chapter_written(code.encode()) == chapter(3)
+    assert chapter_written(f"{code}(".encode()) == chapter(3)
+    assert chapter_written(f'"""\n{code}"""'.encode()) is None

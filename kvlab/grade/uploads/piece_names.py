@@ -8,11 +8,12 @@ from functools import cache
 from kvlab.course.chapters import Chapter
 from kvlab.course.exercise_interface import Exercise, exercises
 from kvlab.course.projects.project import MYDB
-from kvlab.grade.similarity import parsed, syntax_error
+from kvlab.grade.similarity import code_lines, parsed, syntax_error
 from kvlab.text.textfile import text_of
 
 _PIECE = re.compile(r"(.+?)(?:-(\d+)| ?\((\d+)\))?\.py", re.IGNORECASE)
 """Course systems and browsers add a number to a name that they have seen before: store-1.py, store (1).py."""
+_DEFINITION = re.compile(r"(?m)^(?:class|def|async def) +(\w+)")
 
 
 @cache
@@ -66,7 +67,10 @@ def _without_ending(name: str, data: bytes, named: Sequence[Exercise]) -> Exerci
 
 
 def _defined(data: bytes) -> set[str]:
-    return set(re.findall(r"(?m)^(?:class|def|async def) +(\w+)", text_of(data)))
+    """Return the names of a file's classes and functions, also if it has a syntax error."""
+    if not _DEFINITION.search(text_of(data)):  # it may be a large file of data, which takes long to parse
+        return set()
+    return set(_DEFINITION.findall("\n".join(code_lines(data))))
 
 
 def may_be_piece(name: str, chapter: Exercise) -> bool:

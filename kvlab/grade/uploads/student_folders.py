@@ -15,6 +15,7 @@ from kvlab.course.progress.file import PROGRESS
 from kvlab.course.projects.project import MYDB_STEPS
 from kvlab.course.verdict import Key
 from kvlab.grade.roster.lookup import Names, Student, key_of
+from kvlab.grade.similarity import code_lines
 from kvlab.grade.uploads.archives import ARCHIVE, File, Place
 from kvlab.grade.uploads.lms_file_names import HANDED_IN, Upload
 from kvlab.grade.uploads.piece_names import chapter_named, chapter_of, split_name
@@ -59,7 +60,9 @@ def _given() -> frozenset[str]:
 def _is_renamed_piece(file: File, named: Sequence[Exercise]) -> bool:
     if ".py" not in file.name.lower() or file.ours:
         return False
-    return chapter_of(file.name, file.content, named) is not None or b"Node)" in file.content
+    if chapter_of(file.name, file.content, named):
+        return True
+    return any("Node)" in line for line in code_lines(file.content))
 
 
 class _Tree:
