@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-import re
+import ast
 import sys
 from functools import lru_cache
 from pathlib import Path
@@ -15,7 +15,7 @@ from kvlab.errors import UserError
 from kvlab.promises import DENIED, Fault, Promised
 from kvlab.stage import Stage
 from kvlab.text.textfile import read_text
-from kvlab.usercode.load_file import PieceError, execute, file_state
+from kvlab.usercode.load_file import PieceError, execute, file_state, statements
 from kvlab.usercode.loop_guard import Guard
 
 WARNINGS: dict[Path, list[PieceError]] = {}
@@ -37,7 +37,7 @@ def declared(stage: int | str | Path | Stage) -> int | Stage:
 @lru_cache(maxsize=4)
 def _declared(path: Path, state: object) -> Stage:
     """A new `state` means that the file was saved again."""
-    if not re.search(r"^STAGE = Stage\(", read_text(path), re.MULTILINE):
+    if not _assigns_a_stage(read_text(path)):
         from kvlab.design import stdlib_shims
         from kvlab.design.disk import serialize
 
@@ -48,6 +48,19 @@ def _declared(path: Path, state: object) -> Stage:
 
     stage: Stage = stage_module(path, state).STAGE
     return replace(stage, number=0, name=path.name, file=str(path), host="file")
+
+
+def _assigns_a_stage(text: str) -> bool:
+    """Return whether a file has the statement `STAGE = Stage(...)`."""
+    try:
+        top = statements(text)
+    except (SyntaxError, ValueError):
+        return False  # running the file reports it
+    for statement in top:
+        match statement:
+            case ast.Assign([ast.Name("STAGE")], ast.Call(ast.Name("Stage"))):
+                return True
+    return False
 
 
 def of_node(path: Path, module: ModuleType) -> Stage:

@@ -88,8 +88,10 @@ def _is_a_way_around(part: ast.AST) -> bool:
 
 
 def _harmless(tree: ast.Module, node_classes: frozenset[str]) -> Iterator[ast.AST]:
-    """Yield the mentions that only reach the node itself, or an object that is still being made."""
+    """Yield docstrings, and the mentions that only reach the node itself or an object that is being made."""
     for owner in ast.walk(tree):
+        if isinstance(owner, ast.Expr) and isinstance(owner.value, ast.Constant):
+            yield owner.value
         if isinstance(owner, ast.ClassDef) and owner.name in node_classes:
             yield from _looks_at_itself(owner)
         if isinstance(owner, ast.FunctionDef) and owner.name in _MAKING:
