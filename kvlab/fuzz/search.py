@@ -76,15 +76,19 @@ def search(
     guarantees: Sequence[str] | None = None,
     until: float = math.inf,
     graded: bool = False,
+    assume_seconds: bool = False,
 ) -> Generator[Judged]:
     """Yield the judged runs of these seeds, one by one. Go on after a failure.
 
     The seeds take turns with `sizes`. With (), all have the nodes of `config`. `faults` and `guarantees`
     replace what the stage promises. The search ends when `time.time()` passes `until`, also within a run.
     A `graded` search has no costly runs: they could use up the steps that a project gives a right design.
+    With `assume_seconds`, each number in a design may be a wait in seconds, whatever its code does.
     """
     for seed in seeds:
-        for first in _runs(sized(config, seed, sizes), seed, faults, guarantees, until, graded):
+        for first in _runs(
+            sized(config, seed, sizes), seed, faults, guarantees, until, graded, assume_seconds
+        ):
             judged = _patiently(first, until)
             if judged.kind is Kind.UNDECIDED and time.time() > until:
                 return
@@ -110,6 +114,7 @@ def _runs(
     guarantees: Sequence[str] | None,
     until: float,
     graded: bool,
+    assume_seconds: bool,
 ) -> Iterator[Judged]:
     stage, judged = stages.find(config.stage), partial(judge, until=until)
     if stage.fixed_members and seed <= (len(SIZES) if stage.elections else 1):
@@ -118,7 +123,7 @@ def _runs(
         for number in range(SHORT_RUNS):
             yield judged(short_plan(config, seed, number, faults, guarantees))
     elif stage.fixed_members:
-        yield from played(config, seed, faults, guarantees, until, graded)
+        yield from played(config, seed, faults, guarantees, until, graded, assume_seconds)
     if stage.fixed_members and seed == 1:
         yield from map(judged, death_plans(config, seed, faults, guarantees))
     if stage.elections or not stage.fixed_members:
@@ -132,14 +137,15 @@ def played(
     guarantees: Sequence[str] | None = None,
     until: float = math.inf,
     graded: bool = False,
+    assume_seconds: bool = False,
 ) -> Iterator[Judged]:
     """Yield the adversary's runs of one seed."""
     stage = stages.find(config.stage)
     habits = Habits(
-        timers_of(stage),
+        timers_of(stage, assume_seconds=assume_seconds),
         has_cas=stage.conditions,
         counts=counts_of(stage),
-        long_waits_ms=waits_of(stage, config.timeout_ms),
+        long_waits_ms=waits_of(stage, config.timeout_ms, assume_seconds=assume_seconds),
     )
     promises = guarantees or [promise.guarantee for promise in stage.promises]
     for number in range(runs_per_seed(config.nodes)):

@@ -40,10 +40,12 @@ def seeds_of(visit: Visit, spec: CheckSpec) -> range:
     return range(first, first + spec.seeds)
 
 
-def fuzz(visit: Visit, config: ClusterConfig, seeds: Sequence[int]) -> CheckFailed | None:
+def fuzz(
+    visit: Visit, config: ClusterConfig, seeds: Sequence[int], *, assume_seconds: bool = False
+) -> CheckFailed | None:
     """Raise CheckFailed at the first run that fails. Return a complaint if no run could decide a promise."""
     tally = FuzzStatistics(stages.find(config.stage))
-    with closing(search(config, seeds, sizes=(), graded=True)) as runs:
+    with closing(search(config, seeds, sizes=(), graded=True, assume_seconds=assume_seconds)) as runs:
         for run in runs:
             if run.failed or run.kind is Kind.OURS or METER.error:
                 complaint = _shrunk(visit, run, work=0)

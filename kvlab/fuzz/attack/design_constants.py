@@ -2,8 +2,9 @@
 
 A wrong guess only costs time.
 
-Invariant: each Python finds the same numbers, because a seed's runs depend on them. So they come from the
-syntax tree. The constants of compiled code differ: Python 3.14 leaves out most integers below 256.
+Invariant: the same code gives the same numbers, because a seed's runs depend on them. So we read only the
+syntax tree. The text has comments, and results are reused when only those change. The constants of compiled
+code depend on the Python: 3.14 leaves out most integers below 256.
 """
 
 from __future__ import annotations
@@ -11,7 +12,6 @@ from __future__ import annotations
 import ast
 import math
 import operator
-import re
 from collections.abc import Callable
 from contextlib import suppress
 from functools import lru_cache
@@ -27,8 +27,6 @@ WAIT_MS_MAX = 600_000
 COUNT_MIN, COUNT_MAX = 3, 500
 """The numbers that may be the size of a batch, or how often a node tries again."""
 
-_USES_SECONDS = re.compile(r"\b(time|asyncio|1_?000)\b *[.*/]|[*/] *1_?000\b")
-
 _ARITHMETIC: dict[type[ast.AST], Callable[..., float]] = {
     ast.USub: operator.neg,
     ast.Add: operator.add,
@@ -43,10 +41,13 @@ _POWER_MAX = 1024
 """The largest base, exponent or shift that we compute. `9**9**9` would take hours."""
 
 
-def timers_of(stage: Stage, longest_ms: int = TIMER_MS_MAX) -> list[int]:
-    """Return the numbers in a design's file that may be times in ms. Small ones may be seconds."""
+def timers_of(stage: Stage, longest_ms: int = TIMER_MS_MAX, *, assume_seconds: bool = False) -> list[int]:
+    """Return the numbers in a design's file that may be times in ms.
+
+    Each also counts as seconds, if the code works with seconds or you `assume_seconds`.
+    """
     numbers = _numbers_of(stage)
-    if numbers and _USES_SECONDS.search(read_text(Path(stage.file))):
+    if numbers and (assume_seconds or _uses_seconds(read_text(Path(stage.file)), stage.file)):
         numbers += [1000 * number for number in numbers]
     return sorted({int(number) for number in numbers if TIMER_MS_MIN <= number <= longest_ms})
 
@@ -56,9 +57,9 @@ def counts_of(stage: Stage) -> list[int]:
     return sorted(number for number in whole if COUNT_MIN <= number <= COUNT_MAX)
 
 
-def waits_of(stage: Stage, timeout_ms: int) -> list[int]:
+def waits_of(stage: Stage, timeout_ms: int, *, assume_seconds: bool = False) -> list[int]:
     """Return how long a design may wait: for a timer, or for a count of rounds that each have a timeout."""
-    timers_ms = timers_of(stage, WAIT_MS_MAX)
+    timers_ms = timers_of(stage, WAIT_MS_MAX, assume_seconds=assume_seconds)
     rounds_ms = [count * (ms + timeout_ms) for count in counts_of(stage) for ms in (0, *timers_ms)]
     return sorted({ms for ms in (*timers_ms, *rounds_ms) if ms <= WAIT_MS_MAX})
 
@@ -67,6 +68,30 @@ def _numbers_of(stage: Stage) -> list[float]:
     if not stage.file:
         return []
     return [*_numbers_in(read_text(Path(stage.file)), stage.file)]
+
+
+@lru_cache(maxsize=16)
+def _uses_seconds(text: str, file: str) -> bool:
+    """Return whether the code has something like `time.time()`, `asyncio.sleep(2)` or `wait * 1000`."""
+    for node in ast.walk(ast.parse(text, file)):
+        match node:
+            case ast.Attribute(owner) if _is_a_clock(owner):
+                return True
+            case ast.BinOp(left, ast.Mult() | ast.Div() | ast.FloorDiv(), right):
+                if _is_a_clock(left) or _is_1000(left) or _is_1000(right):
+                    return True
+    return False
+
+
+def _is_a_clock(node: ast.expr) -> bool:
+    match node:
+        case ast.Name(name) | ast.Attribute(attr=name):
+            return name in ("time", "asyncio")
+    return False
+
+
+def _is_1000(node: ast.expr) -> bool:
+    return isinstance(node, ast.Constant) and node.value == 1000
 
 
 @lru_cache(maxsize=16)

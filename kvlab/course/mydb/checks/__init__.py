@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from functools import partial
+
 from msgspec.structs import replace
 
 from kvlab.course.mydb.checks import (
@@ -77,7 +79,9 @@ def _fuzz(harness: Harness, check: CheckSpec, index: int) -> None:
     promises = task.promises or (cap.chosen_promise(harness),)
     config = with_promises(replace(harness.config, chance="named"), promises, check)
     seeds = seeds_of(harness.visit, check)
-    if fuzz(harness.visit, config, [seeds[index]]) is not None:
+    # A released task keeps its runs, and up to 0.10.0 each file with the starter's docstring got these.
+    run_seeds = partial(fuzz, harness.visit, config, assume_seconds=True)
+    if run_seeds([seeds[index]]) is not None:
         METER.renew()  # it's enough if a run of another seed decides that promise
-        if undecided := fuzz(harness.visit, config, seeds):
+        if undecided := run_seeds(seeds):
             raise undecided
