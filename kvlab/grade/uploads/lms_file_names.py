@@ -35,6 +35,8 @@ class Upload(msgspec.Struct, frozen=True):
     """It may have the work of several students."""
     is_team: bool = False
     """It may have more students than it names."""
+    doubt: str = ""
+    """Why its name may mean another student."""
 
 
 Places = dict[Place, Upload]

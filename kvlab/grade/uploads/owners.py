@@ -130,6 +130,8 @@ def _owner(
     if upload.is_mixed:
         said = "several folders in it have the same piece. Each student needs a line, as"
         return Owner((), f"{said} {sender.name}/FOLDER")
+    if upload.doubt:
+        return Owner((), upload.doubt)
     if not student and UNKNOWN_LETTER.search(sender.name):
         return Owner((), "the zip doesn't say which alphabet it uses")
     if not listed and (sender.system or not student):

@@ -4,6 +4,7 @@ import ast
 import re
 from collections.abc import Sequence
 from functools import cache
+from typing import NamedTuple
 
 from kvlab.course.chapters import Chapter
 from kvlab.course.exercise_interface import Exercise, exercises
@@ -14,6 +15,13 @@ from kvlab.text.textfile import text_of
 _PIECE = re.compile(r"(.+?)(?:-(\d+)| ?\((\d+)\))?\.py", re.IGNORECASE)
 """Course systems and browsers add a number to a name that they have seen before: store-1.py, store (1).py."""
 _DEFINITION = re.compile(r"(?m)^(?:class|def|async def) +(\w+)")
+
+
+class SplitName(NamedTuple):
+    student: str
+    piece: str
+    exercise: Exercise | None = None
+    """The one whose piece the name mentions."""
 
 
 @cache
@@ -73,6 +81,12 @@ def _defined(data: bytes) -> set[str]:
     return set(_DEFINITION.findall("\n".join(code_lines(data))))
 
 
+def has_other_code(data: bytes, chapter: Exercise) -> bool:
+    """Return whether a file such as `Anna Ring.py` has classes or functions, but none of this chapter."""
+    defined = _defined(data)
+    return isinstance(chapter, Chapter) and bool(defined) and chapter.asked.isdisjoint(defined)
+
+
 def may_be_piece(name: str, chapter: Exercise) -> bool:
     """Return whether a file that we don't recognize has the name of code, or of this piece: ring.docx."""
     return ".py" in name.lower() or re.search(_pattern(chapter), name.lower()) is not None
@@ -120,15 +134,19 @@ def copy_number(name: str) -> int:
     return int(found[2] or found[3] or 0) if found else 0
 
 
-def split_name(name: str, named: Sequence[Exercise] = ()) -> tuple[str, str]:
+def split_name(name: str, named: Sequence[Exercise] = ()) -> SplitName:
     """Split ann_store.py or store_ann.py into the student, who may be "", and the piece. Or a win."""
     if found := re.fullmatch(r"(.+?)[ _.-]+(break\b.*\.scenario)", name, re.IGNORECASE):
-        return found[1], found[2]
-    for chapter in _mentioned(name, named):
+        return SplitName(found[1], found[2])
+    mentioned = _mentioned(name, named)
+    for chapter in mentioned:  # first the piece at the end, because `Anna Ring - store.py` mentions two
+        if found := re.fullmatch(rf"(.+?)[ _.-]+({_pattern(chapter)}(-\d+| ?\(\d+\))?\.py)", name, re.I):
+            return SplitName(found[1], found[2], chapter)
+    for chapter in mentioned:
         if found := re.fullmatch(rf"(.+?)[ _.-]+({_pattern(chapter)}\b.*)", name, re.I):
-            return found[1], found[2]
+            return SplitName(found[1], found[2], chapter)
         if found := re.fullmatch(rf"{_pattern(chapter)}[ _.-]+(.+)\.py", name, re.IGNORECASE):
-            return found[1], name
+            return SplitName(found[1], name, chapter)
     if found := re.fullmatch(r"(.+?)[ _.-]+(mydb\.py)", name, re.IGNORECASE):
-        return found[1], found[2]
-    return "", name
+        return SplitName(found[1], found[2])
+    return SplitName("", name)

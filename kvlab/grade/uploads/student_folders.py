@@ -16,11 +16,11 @@ from kvlab.course.projects.project import MYDB_STEPS
 from kvlab.course.verdict import Key
 from kvlab.grade.roster.lookup import Names, Student, key_of
 from kvlab.grade.similarity import code_lines
-from kvlab.grade.uploads.archives import ARCHIVE, File, Place
+from kvlab.grade.uploads.archives import File, Place
 from kvlab.grade.uploads.lms_file_names import HANDED_IN, Upload
-from kvlab.grade.uploads.piece_names import chapter_named, chapter_of, split_name
+from kvlab.grade.uploads.piece_names import chapter_named, chapter_of, has_other_code, split_name
+from kvlab.grade.uploads.student_labels import OTHER_CODE, Label, labels
 
-_NUMBERED = re.compile(r"(\D+\d+|kvlab)[-_ .]+")
 _VERSION = re.compile(r"(v|version|try|attempt)[ _-]?\d+|old|new|final|backup", re.IGNORECASE)
 _OUR_FOLDERS = {"cases", "projects", "kvlab", "tests", "docs", "bench"}
 """What stands next to `chapters` in a workspace, or in a clone of kvlab."""
@@ -37,17 +37,18 @@ def read_folders(
         places = [top[:1]]
     else:
         return {(): Upload(source, (Student(source),))}
-    labels = {
-        one: source if len(one) == 1 and chapter_named(one[0], named) else tree.label(one) for one in places
+    labeled = {
+        one: Label(source) if len(one) == 1 and chapter_named(one[0], named) else tree.label(one)
+        for one in places
     }
-    parents = Counter(label for label, _ in {(label, place[:-1]) for place, label in labels.items()})
+    parents = Counter(label for label, _ in {(label.text, place[:-1]) for place, label in labeled.items()})
     found, are_clones = {}, any(names.with_id(label, "github") for label in parents)
-    for place, label in labels.items():
+    for place, (label, doubt) in labeled.items():
         name = label if parents[label] == 1 else "/".join((*place[:-1], label))  # Monday/ann, Tuesday/ann
         is_login = are_clones and " " not in name  # then ann-lee is no name, but maybe another one's login
         student = Student(name, (name,), keys=(key_of("github", name),)) if is_login else Student(name)
-        piece = "" if tree.inside[place] else split_name(place[-1], named)[1]
-        found[place] = Upload(place[-1], (student,), piece, is_mixed=tree.is_mixed(place))
+        piece = "" if tree.inside[place] else split_name(place[-1], named).piece
+        found[place] = Upload(place[-1], (student,), piece, is_mixed=tree.is_mixed(place), doubt=doubt)
     return found
 
 
@@ -57,12 +58,13 @@ def _given() -> frozenset[str]:
     return frozenset(["chapters", "mydb", *MYDB_STEPS, *(of.folder.name for of in chapters().values())])
 
 
-def _is_renamed_piece(file: File, named: Sequence[Exercise]) -> bool:
+def _work_in(file: File, named: Sequence[Exercise]) -> set[Key]:
+    """Return the piece that this file is, under any name. Empty if it has no work."""
     if ".py" not in file.name.lower() or file.ours:
-        return False
-    if chapter_of(file.name, file.content, named):
-        return True
-    return any("Node)" in line for line in code_lines(file.content))
+        return set()
+    if chapter := chapter_of(file.name, file.content, named):
+        return {OTHER_CODE if has_other_code(file.content, chapter) else chapter.key}
+    return {OTHER_CODE} if any("Node)" in line for line in code_lines(file.content)) else set()
 
 
 class _Tree:
@@ -72,21 +74,23 @@ class _Tree:
         self.names, self.named = names, named
         self.inside: defaultdict[Place, set[Place]] = defaultdict(set)
         self.pieces: defaultdict[Place, set[Key]] = defaultdict(set)
-        self.with_work: set[Place] = set()
-        self._labels: dict[int, dict[str, str]] = {}
+        self.work: defaultdict[Place, set[Key]] = defaultdict(set)
+        self._labels: dict[int, dict[str, Label]] = {}
         for file in files:
             chapter = None if file.ours else chapter_named(file.name, named)
-            has_work = chapter is not None or _is_renamed_piece(file, named)
+            work = {chapter.key} if chapter else _work_in(file, named)
             for end in range(len(file.path)):
                 self.inside[file.path[:end]].add(file.path[: end + 1])
                 self.pieces[file.path[: end + 1]] |= {chapter.key} if chapter else set()
-                if has_work:
-                    self.with_work.add(file.path[: end + 1])
+                self.work[file.path[: end + 1]] |= work
+        self.with_work = {place for place, work in self.work.items() if work}
 
-    def label(self, place: Place) -> str:
+    def label(self, place: Place) -> Label:
         if (depth := len(place)) not in self._labels:
-            parts = {one[-1] for one in self.pieces if len(one) == depth}
-            self._labels[depth] = _labels(parts, self.names, self.named)
+            work: defaultdict[str, set[Key]] = defaultdict(set)
+            for one in (one for one in self.work if len(one) == depth):
+                work[one[-1]] |= self.work[one]
+            self._labels[depth] = labels(work, self.names, self.named)
         return self._labels[depth][place[-1]]
 
     def is_student(self, place: Place) -> bool:
@@ -96,7 +100,7 @@ class _Tree:
         below = (one[-1] for folder in self.inside[place] for one in self.inside[folder])
         if place[-2:-1] == (HANDED_IN,) and any(name.startswith("Version ") for name in below):
             return True
-        return bool(self.names) and self.names.find(Student(self.label(place)))[0] is not None
+        return bool(self.names) and self.names.find(Student(self.label(place).text))[0] is not None
 
     def is_workspace(self, place: Place) -> bool:
         """A folder with `chapters`, `03_ring` or `v2` in it has the work of one student.
@@ -123,8 +127,14 @@ class _Tree:
         if (*place, PROGRESS) in self.inside[place]:
             return 0
         others = (self.inside[place] & self.with_work) - self.parts_of(place)
-        names = {one[-1] if self.inside[one] else split_name(one[-1], self.named)[0] for one in others}
-        return len([name for name in names - _OUR_FOLDERS if name and not _VERSION.fullmatch(name)])
+        names = set(map(self._possible_student, others)) - _OUR_FOLDERS
+        return len([name for name in names if name and not _VERSION.fullmatch(name)])
+
+    def _possible_student(self, place: Place) -> str:
+        if self.inside[place]:
+            return place[-1]
+        student, _, exercise = split_name(place[-1], self.named)
+        return place[-1] if exercise and exercise.key not in self.work[place] else student  # Anna Ring.py
 
     def is_mixed(self, place: Place) -> bool:
         """A group, also with `Monday/old/` next to `Monday/ann/` and `Monday/ben/`."""
@@ -189,35 +199,3 @@ class _Tree:
             return groups
         filled = {place for place in places if self.pieces[place]}
         return filled if 2 * sum(map(self.is_group, filled)) >= len(filled) else set()
-
-
-def _without_pieces(
-    parts: Collection[str], names: Names, named: Sequence[Exercise]
-) -> Iterator[tuple[str, str]]:
-    """`ann_ring.py` is Ann's. But in the folders `lab-ring-ann` and `lab-ring-bo`, or in `lab-ring-62311.py`,
-    the piece is a part of the title, and the student comes after it."""
-    split = {part: split_name(part, named) for part in parts}
-    goes_on = [part for part in parts if ".py" not in part.lower() and re.search("[ _-]", split[part][1])]
-    count = Counter(split[part][0] for part in goes_on)
-    for part, (before, _) in split.items():
-        is_title = count[before] > 1 or (names.find(Student(part))[0] and not names.find(Student(before))[0])
-        yield part, before if before and (names.exactly(before) or not is_title) else part
-
-
-def _labels(parts: Collection[str], names: Names, named: Sequence[Exercise]) -> dict[str, str]:
-    """Return each name without what isn't about the student: an ending, a piece, and a title that most have,
-    as GitHub's chapter-3-adoe1. If fewer than three have it, it must look like that one."""
-    found = {part: ARCHIVE.sub("", text) for part, text in _without_pieces(parts, names, named)}
-    titles: defaultdict[tuple[str, str], dict[str, str]] = defaultdict(dict)
-    for part, text in found.items():
-        if names and not names.exactly(text):
-            for cut in re.finditer(r"[-_ .]+", text):
-                titles[text[: cut.end()], ""][part] = text[cut.end() :]
-                titles["", text[cut.start() :]][part] = text[: cut.start()]
-    fits = [
-        (sum(bool(names.exactly(one)) for one in rest.values()), -len(a + b), a, b)
-        for (a, b), rest in titles.items()
-        if 2 * len(rest) > len(found) and (len({*rest.values()}) > 2 or _NUMBERED.fullmatch(a))
-    ]
-    students, _, before, after = max(fits, default=(0, 0, "", ""))
-    return found | titles[before, after] if students else found
