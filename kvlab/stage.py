@@ -15,7 +15,9 @@ from kvlab.errors import NO_EXPIRY, NotInThisStage, UserError, listed
 from kvlab.promises import Promised
 
 NODES_MAX = 12
-"""The most nodes that fit one machine and one screen."""
+"""The most nodes that run as processes on one machine."""
+SIMULATED_NODES_MAX = 100
+"""The most nodes in the simulator."""
 
 TAKE_A_CONTEXT = "For siblings, write `async def put(self, key, value, context)`, without a default"
 NAME_REPLICAS = "If only some servers keep a key, mark the method that names them with @kvlab.replicas"
@@ -60,7 +62,7 @@ class Stage(msgspec.Struct, frozen=True, kw_only=True):
     registers: str = ""
     """The class that `read_write_back` runs instead, if there is one."""
     nodes_min: int = 3
-    nodes_max: int = NODES_MAX
+    nodes_max: int = SIMULATED_NODES_MAX
     features: tuple[str, ...] = ()
     """Names from the list below. stages/protocols.py says what some of them ask of the node."""
     settings: dict[str, int | bool] = {}

@@ -34,6 +34,7 @@ from kvlab.usercode.host import OwnHost
 from kvlab.usercode.load_file import PieceError, PieceFailed, execute
 from kvlab.usercode.loop_guard import WORKLOAD, Endless, Guard, Workload
 from kvlab.world.event_emitter import current_op, unwatched
+from kvlab.world.service_queue import Job
 
 T = TypeVar("T")
 
@@ -165,6 +166,14 @@ class NodeHost(OwnHost):
         """Send a request, and expect no reply."""
         self._frames += 1
         self._send(peer, Frame(self._frames, 0, current_op.get(), request))  # type: ignore[arg-type]
+
+    def job_for(self, frame: Frame, encoded_size: int | None) -> tuple[Job, int]:
+        """A reply counts for its method. Only arguments and results have a size: the rest is for watchers."""
+        call: object = frame.body
+        if not isinstance(call, (Invoke, Invoked)):
+            return super().job_for(frame, encoded_size)
+        method = call.called if type(call) is Invoke else call.called.rpartition("_")[0]
+        return Job(method, frame.op, None), len(call.packed)
 
     def receive(self, sender: NodeId, sender_generation: int, data: bytes | memoryview | Frame) -> None:
         """Take a short cut for a call that needs no answer, no decoding and no event."""

@@ -32,6 +32,7 @@ from kvlab.trace import events as e
 from kvlab.trace.cluster_state import Model
 from kvlab.trace.operation import TracedOperation
 from kvlab.world.control_messages import Result
+from kvlab.world.event_emitter import NO_OP
 from kvlab.world.world import World
 
 LATE_EVENTS_MS = 200.0
@@ -83,7 +84,11 @@ class MonitoredSession(ScriptSession):
         return step
 
     async def run(
-        self, command: Put | Get | Delete, via: NodeId | None = None, seen: SeenValues = NOTHING
+        self,
+        command: Put | Get | Delete,
+        via: NodeId | None = None,
+        seen: SeenValues = NOTHING,
+        op: OpId = NO_OP,
     ) -> Result:
         is_read = isinstance(command, Get)
         request = command.key, is_read, command.value[: e.PREVIEW] if isinstance(command, Put) else None
@@ -91,7 +96,7 @@ class MonitoredSession(ScriptSession):
         if self._is_real and not self._has_gaps:
             self._sent[request] += 1
         try:
-            result = await super().run(command, via, seen)
+            result = await super().run(command, via, seen, op)
         except asyncio.CancelledError:
             self._keys[command.key].has_gaps |= not is_read
             raise

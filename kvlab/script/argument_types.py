@@ -181,6 +181,9 @@ NODE_OR_NONE = WordKind(
 NODE_OR_TOTAL = WordKind(
     lambda r: None if r.accept("total") else r.node(), lambda node: str(node or "total"), "NODE|total"
 )
+NODE_OR_MAX = WordKind(
+    lambda r: None if r.accept("max") else r.node(), lambda node: str(node or "max"), "NODE|max"
+)
 ENDING = _pattern(
     r"ok|failed|unknown|[A-Z][A-Za-z]{0,40}",
     "ok, failed, unknown, or the name of an error such as NodeDown",

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import operator
 from collections.abc import Callable, Sequence
 
@@ -13,7 +14,7 @@ from kvlab.script.step_result import Finding
 from kvlab.text.script_words import listed
 from kvlab.world.control_messages import Changed, Result
 
-_COMPARE: dict[str, Callable[[int, int], bool]] = {
+_COMPARE: dict[str, Callable[[float, float], bool]] = {
     "=": operator.eq, "!=": operator.ne, "<": operator.lt, "<=": operator.le, ">": operator.gt,
     ">=": operator.ge,
 }  # fmt: skip
@@ -33,6 +34,8 @@ async def find(client: Client, condition: conditions.Condition) -> Finding:
 
 async def _find(client: Client, condition: conditions.Condition) -> Finding:
     world, resolve = client.world, client.places.resolve
+    if isinstance(condition, conditions.OfLoad):
+        return await _of_load(client, condition)
     if not world.up() and not isinstance(condition, conditions.ResultIs | conditions.Existed):
         return Finding(False, "no node is up")
     match condition:
@@ -92,6 +95,36 @@ async def _count(client: Client, condition: conditions.Condition) -> Finding:
             repairs = sum([(await world.count(repairer)).repairs for repairer in repairers])
             return _counted(op, repairs, count, "repairs")
     raise AssertionError(f"{condition} is declared, but nothing finds its answer")
+
+
+async def _of_load(client: Client, condition: conditions.OfLoad) -> Finding:
+    """Find the answer to a condition about the figures of the last load."""
+    figures = client.last_load
+    if figures is None:
+        raise UserError(f"`{condition.called}` is a figure of the last load, but no load has ended yet")
+    compare = _COMPARE[condition.op]
+    if not figures.offered and isinstance(condition, conditions.ServedIs | conditions.LatencyIs):
+        return Finding(False, "that the load had no requests")
+    served = f"{figures.served} of {figures.offered} requests served"
+    match condition:
+        case conditions.OfferedAre(op, count):
+            return _counted(op, figures.offered, count, "requests")
+        case conditions.ServedIs(percent=percent):
+            return Finding(compare(100 * figures.served / figures.offered, percent), served)
+        case conditions.LatencyIs(which, ms=ms):
+            found_ms = {"mean": figures.mean_ms, "p50": figures.p50_ms, "p99": figures.p99_ms}[which]
+            if found_ms is None:
+                return Finding(compare(math.inf, ms), f"no {which}, with only {served}")
+            return Finding(compare(found_ms, ms), f"{found_ms:g} ms")
+        case conditions.BusyIs(node, percent=percent):
+            if not figures.busy:
+                raise UserError(
+                    "no node is ever busy without a service time. Add service-time=5ms to `cluster`"
+                )
+            busiest = max(figures.busy, key=figures.busy.__getitem__)
+            name = busiest if node is None else await client.places.resolve(node)
+            busy = round(100 * figures.busy.get(name, 0.0), 2)
+            return Finding(compare(busy, percent), f"{name} {busy:g}% busy")
 
 
 def _counted(op: str, found: int, wanted: int, what: str) -> Finding:

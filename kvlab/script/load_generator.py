@@ -1,8 +1,9 @@
-"""Start many operations per second, on time, even if earlier ones haven't been answered.
+"""An open-loop load generator: requests start on time, even if earlier ones haven't been answered.
 
 Real clients work like this too. If the store gets slow, they don't send less. A load that waited for answers
-would hide the long latencies. There is still a limit on operations in flight. Above it, an operation is
-skipped and counted as held back. So is one that this machine is too busy to start on time.
+would hide the long latencies. A client that runs out of patience only stops waiting: its request stays in the
+cluster. There is a limit on operations in flight. Above it, a request is held back, and counts as offered but
+not served. So does one that this machine is too busy to start on time.
 
 A load that fills the store is different: it must leave no key out, so it waits for a cluster that is slow.
 """
@@ -12,17 +13,29 @@ from __future__ import annotations
 import asyncio
 from collections import Counter
 from collections.abc import Awaitable, Callable
+from contextlib import AsyncExitStack
 from itertools import accumulate
 from random import Random
+from typing import NamedTuple
+
+import msgspec
 
 from kvlab.copies import Key
-from kvlab.errors import Outcome
-from kvlab.script.commands import Load
+from kvlab.errors import NoAnswer, Outcome
+from kvlab.messages import NodeId, OpId
+from kvlab.script.commands import Load, SetLoad
+from kvlab.script.load_figures import LoadFigures
+from kvlab.script.load_meter import Attempt, LoadMeter
+from kvlab.script.load_staleness import StaleReadDetector
+from kvlab.trace.events import SAMPLE_MS
+from kvlab.trace.request_counts import RequestCounts
 from kvlab.trace.time_series import percentile
 from kvlab.world.control_messages import Result
 from kvlab.world.world import World
 
 IN_FLIGHT_MAX = 512
+MODELED_IN_FLIGHT_MAX = 100_000
+"""The limit if the load or the cluster models overload. The world's timeout ends a request long before."""
 BURST_MAX = 4
 """Late operations to start before the rest of the program has a turn, such as the lab's keys."""
 FILL_IN_FLIGHT_MAX = 16
@@ -31,13 +44,25 @@ READS_PERCENT = 50.0
 KEYS = 100
 KEY = b"key:"
 """Start of the keys of a load. A number follows."""
-
-Perform = Callable[[str, Key, bytes, str | None], Awaitable[Result]]
-"""Run one operation: its kind (get or put), key, value (for a put), and the node that coordinates."""
+HOT_KEY = KEY + b"1"
 
 
-class LoadSummary:
-    """What a load has done. It counts latencies in steps of 0.1 ms, so its size doesn't grow with time."""
+class Request(NamedTuple):
+    """One operation of a load. `kind` is get or put, and `via` the node that coordinates."""
+
+    kind: str
+    key: Key
+    value: bytes
+    via: NodeId | None = None
+    op: OpId = OpId("")
+    """Its name in messages. "": the node picks one."""
+
+
+Perform = Callable[[Request], Awaitable[Result]]
+
+
+class OutcomeCounts:
+    """The answers to a load, timed by the coordinators. Steps of 0.1 ms keep its size from growing."""
 
     def __init__(self) -> None:
         self.outcomes: Counter[Outcome] = Counter()
@@ -63,58 +88,192 @@ class LoadSummary:
         return percentile(self.tenths, share) / 10
 
 
-async def run_load(
-    load: Load,
-    world: World,
-    perform: Perform,
-    random: Random,
-    name: str,
-    going: Callable[[], bool] = lambda: True,
-) -> LoadSummary:
-    """Run a load until it ends, or until `going()` is false. Then wait for the last answer.
+class LoadGenerator:
+    """Runs one load. Unless that has a value, it writes `name.1`, `name.2`, ..., which are all different."""
 
-    Unless the load has a value, it writes `name.1`, `name.2`, ..., which are all different.
-    """
-    keys = [b"%s%d" % (KEY, i + 1) for i in range(load.keys or KEYS)]
-    weights = list(accumulate(1 / rank if load.zipf else 1.0 for rank in range(1, len(keys) + 1)))
-    reads = (READS_PERCENT if load.reads is None else load.reads) / 100
-    summary = LoadSummary()
-    in_flight: set[asyncio.Task[None]] = set()
-    failures: list[Exception] = []
+    def __init__(self, load: Load, world: World, meter: LoadMeter, perform: Perform, name: str) -> None:
+        self.load = load
+        """With its current settings."""
+        self.since_ms = world.at_ms()
+        self.outcomes = OutcomeCounts()
+        self._world, self._meter, self._perform, self._name = world, meter, perform, name
+        self._random = Random(f"{world.config.seed} {name}")
+        self._gaps = Random(f"{world.config.seed} {name} arrivals")
+        self._keys = [b"%s%d" % (KEY, i + 1) for i in range(load.keys or KEYS)]
+        ranks = range(1, len(self._keys) + 1)
+        self._weights = list(accumulate(1 / rank if load.zipf else 1.0 for rank in ranks))
+        self._counts = RequestCounts()
+        self._staleness = StaleReadDetector()
+        self._clients: set[asyncio.Task[None]] = set()
+        self._attempts: set[asyncio.Task[Result]] = set()  # also those whose client has left
+        self._errors: list[Exception] = []
 
-    async def one(kind: str, key: Key, value: bytes, via: str | None) -> None:
-        try:
-            summary.add(await perform(kind, key, value, via))
-        except Exception as error:
-            failures.append(error)
+    @property
+    def models_overload(self) -> bool:
+        """Whether nodes take time, or clients are more than a fixed rate."""
+        load = self.load
+        options = load.arrivals, load.patience, load.retries, load.hot
+        return self._world.has_service_time or any(option is not None for option in options)
 
-    begun = world.at_ms()
-    count = load.rate * load.ms // 1000
-    for i in range(count):
-        early_ms = begun + i * 1000 / load.rate - world.at_ms()
-        if early_ms > 0:
-            await world.sleep(early_ms / 1000)
-        elif i % BURST_MAX == 0 and world.kind == "process":  # in the simulator, nothing is ever late
-            await asyncio.sleep(0)
-        if not going():
-            break
-        if load.fill is None:
-            kind = "get" if random.random() < reads else "put"
-            (key,) = random.choices(keys, cum_weights=weights)
-            up = world.up()
-            via = random.choice(up) if up else None
-            if len(in_flight) >= IN_FLIGHT_MAX or early_ms < -LATE_MS_MAX:
-                summary.held_back += 1
+    def change(self, settings: SetLoad) -> None:
+        """Use these settings for the requests that arrive from now on."""
+        given = {name: value for name, value in msgspec.structs.asdict(settings).items() if value is not None}
+        self.load = msgspec.structs.replace(self.load, **given)
+
+    async def run(self, going: Callable[[], bool] = lambda: True) -> LoadFigures:
+        """Run until the load ends, or until `going()` is false. Then wait until the last client is done."""
+        world, meter = self._world, self._meter
+        async with AsyncExitStack() as stack:
+            if world.has_service_time or world.probed:
+                await stack.enter_async_context(meter.sampling())
+            await meter.collect()
+            self.since_ms, before_ms = world.at_ms(), meter.busy_ms.copy()
+            await self._send_requests(going)
+            duration_ms = world.at_ms() - self.since_ms
+            await meter.collect()
+            measured = world.members() if world.has_service_time else []
+            busy_ms = {node: meter.busy_ms[node] - before_ms[node] for node in measured}
+            await asyncio.gather(*self._clients)
+        if self._errors:
+            raise self._errors[0]
+        return LoadFigures.from_counts(self._counts, duration_ms, busy_ms)
+
+    # -- arrivals --------------------------------------------------------------------------------
+
+    async def _send_requests(self, going: Callable[[], bool]) -> None:
+        world, number = self._world, 0
+        rate, rate_since_ms, at_this_rate = self.load.rate, self.since_ms, 0
+        ends_ms = self.since_ms + self.load.ms
+        due_ms = self.since_ms + self._random_gap_ms() if self.load.arrivals == "random" else self.since_ms
+        while going():
+            if self.load.rate != rate:
+                rate, rate_since_ms, at_this_rate = self.load.rate, world.at_ms(), 0
+                due_ms = rate_since_ms + self._random_gap_ms()
+            if self.load.arrivals != "random":
+                due_ms = rate_since_ms + at_this_rate * 1000 / rate
+                if (at_this_rate + 1) * 1000 > rate * round(ends_ms - rate_since_ms):
+                    due_ms = ends_ms
+            if due_ms >= ends_ms and not self.models_overload:
+                return
+            early_ms = min(due_ms, ends_ms) - world.at_ms()
+            if early_ms > SAMPLE_MS:  # so a low rate doesn't delay a change or a stop
+                await world.sleep(SAMPLE_MS / 1000)
                 continue
+            if early_ms > 0:
+                await world.sleep(early_ms / 1000)
+            elif number % BURST_MAX == 0 and world.kind == "process":  # the simulator is never late
+                await asyncio.sleep(0)
+            if due_ms >= ends_ms or not going():
+                return
+            number, at_this_rate = number + 1, at_this_rate + 1
+            await self._arrive(number, is_late=early_ms < -LATE_MS_MAX)
+            due_ms += self._random_gap_ms()
+
+    def _random_gap_ms(self) -> float:
+        """Return the time to the next arrival of a Poisson process."""
+        return self._gaps.expovariate(self.load.rate / 1000)
+
+    async def _arrive(self, number: int, *, is_late: bool) -> None:
+        """Start the client of one request."""
+        load, name = self.load, f"{self._name}.{number}"
+        value = name.encode() if load.value is None else load.value
+        for counts in self._all_counts():
+            counts.offered += 1
+        if load.fill is not None:
+            request = Request("put", b"%s%d" % (load.fill, number), value)
+            if len(self._clients) >= FILL_IN_FLIGHT_MAX:
+                await asyncio.wait(self._clients, return_when=asyncio.FIRST_COMPLETED)
         else:
-            kind, key, via = "put", b"%s%d" % (load.fill, i + 1), None
-            if len(in_flight) >= FILL_IN_FLIGHT_MAX:
-                await asyncio.wait(in_flight, return_when=asyncio.FIRST_COMPLETED)
-        value = f"{name}.{i + 1}".encode() if load.value is None else load.value
-        task = asyncio.create_task(one(kind, key, value, via))
-        in_flight.add(task)
-        task.add_done_callback(in_flight.discard)
-    await asyncio.gather(*in_flight)
-    if failures:
-        raise failures[0]  # after all operations have ended
-    return summary
+            reads = READS_PERCENT if load.reads is None else load.reads
+            kind = "get" if self._random.random() < reads / 100 else "put"
+            request = Request(kind, self._choose_key(), value, self._choose_node())
+            limit = MODELED_IN_FLIGHT_MAX if self.models_overload else IN_FLIGHT_MAX
+            if is_late or max(len(self._clients), len(self._attempts)) >= limit:
+                self.outcomes.held_back += 1
+                self._count_unserved(request, "held_back")
+                return
+        client = asyncio.create_task(self._client(request, name))
+        self._clients.add(client)
+        client.add_done_callback(self._clients.discard)
+
+    def _choose_key(self) -> Key:
+        if self.load.hot and self._random.random() < self.load.hot / 100:
+            return HOT_KEY
+        return self._random.choices(self._keys, cum_weights=self._weights)[0]
+
+    def _choose_node(self) -> NodeId | None:
+        if up := self._world.up():
+            return self._random.choice(up)
+        return self._world.members()[0] if self.models_overload else None  # there, the request fails
+
+    # -- one client ------------------------------------------------------------------------------
+
+    async def _client(self, request: Request, name: str) -> None:
+        """Try a request until it's served, or no retry is left."""
+        load, began_ms = self.load, self._world.at_ms()
+        newest_ms = self._staleness.newest_ms(request.key)
+        try:
+            result = await self._attempt(request, name, load.patience)
+            for retry in range(1, 1 + (load.retries or 0)):
+                if result is not None and result.outcome is Outcome.OK:
+                    break
+                for counts in self._all_counts():
+                    counts.retried += 1
+                again = f"{name}.{retry}"
+                value = again.encode() if load.value is None else load.value
+                request = request._replace(value=value, via=self._choose_node())
+                result = await self._attempt(request, again, load.patience)
+        except Exception as error:
+            self._errors.append(error)
+            self._count_unserved(request, "failed")
+            return
+        if result is None or result.error == NoAnswer.__name__:
+            self._count_unserved(request, "late")
+        elif result.outcome is not Outcome.OK:
+            self._count_unserved(request, "failed")
+        else:
+            is_stale = request.kind == "get" and self._staleness.is_stale(
+                request.key, result.values, newest_ms
+            )
+            self._count_served(request, self._world.at_ms() - began_ms, is_stale=is_stale)
+
+    async def _attempt(self, request: Request, name: str, patience_ms: int | None) -> Result | None:
+        """Send a request once. Return its result, or None if that takes longer than `patience_ms`."""
+        attempt = Attempt(request.key, self._world.at_ms())
+        if self._world.has_service_time:
+            request = request._replace(op=OpId(name))
+            self._meter.remember(request.op, attempt)
+        result: Result | None
+        if patience_ms is None:
+            result = await self._perform(request)
+        else:
+            task = asyncio.ensure_future(self._perform(request))
+            self._attempts.add(task)
+            task.add_done_callback(self._attempts.discard)
+            await asyncio.wait([task], timeout=patience_ms / 1000)
+            result = task.result() if task.done() else None
+        if result is not None:
+            self.outcomes.add(result)
+        if result is None or result.outcome is not Outcome.OK:
+            attempt.abandoned_ms = self._world.at_ms()
+        elif request.kind == "put":
+            self._staleness.acknowledge(request.key, request.value, attempt.began_ms, self._world.at_ms())
+        return result
+
+    # -- counting --------------------------------------------------------------------------------
+
+    def _all_counts(self) -> tuple[RequestCounts, RequestCounts]:
+        """Return the counts of the whole load, and those of the meter's current sample."""
+        return self._counts, self._meter.counts
+
+    def _count_served(self, request: Request, took_ms: float, *, is_stale: bool) -> None:
+        for counts in self._all_counts():
+            (counts.reads if request.kind == "get" else counts.writes).add(took_ms)
+            if is_stale:
+                counts.stale += 1
+
+    def _count_unserved(self, request: Request, reason: str) -> None:
+        """`reason` is a field of RequestCounts."""
+        for counts in self._all_counts():
+            (counts.reads if request.kind == "get" else counts.writes).unserved += 1
+            setattr(counts, reason, getattr(counts, reason) + 1)

@@ -9,6 +9,7 @@ from kvlab.errors import Outcome
 from kvlab.messages import NodeId, OpId
 from kvlab.script.commands import Check, Command, Delete, Get, Put
 from kvlab.script.conditions import Condition
+from kvlab.script.load_figures import LoadFigures
 from kvlab.text.script_words import listed
 from kvlab.world.control_messages import Result
 
@@ -60,6 +61,7 @@ class Step(msgspec.Struct, frozen=True):
     op: OpId = OpId("")
     skipped: bool = False  # it was set for later, and made no sense by then
     warns: bool = False  # its text says what no event does, such as what became of some data
+    load: LoadFigures | None = None  # of a `load`
 
     @property
     def trouble(self) -> str:

@@ -18,7 +18,7 @@ import msgspec
 from msgspec.structs import replace
 
 from kvlab import errors, messages, stages
-from kvlab.config import ClusterConfig
+from kvlab.config import SERVICE_MS_MAX, ClusterConfig
 from kvlab.config_check import checked, load_named_code, named_code, waits_for_disk
 from kvlab.design.loader import declared
 from kvlab.errors import KvlabError, NoSuchNode, NotInThisStage, Outcome, UserError, listed
@@ -229,6 +229,14 @@ class Validator:
                 self._trees_shown(command)
             case commands.Load(fill=bytes()) if command.reads or command.keys or command.zipf:
                 raise UserError("with fill=, a load writes each key once. Leave out reads=, keys= and zipf")
+            case commands.Load(fill=bytes()) if command.hot or command.arrivals == "random":
+                raise UserError("with fill=, a load writes each key once. Leave out hot= and arrivals=")
+            case commands.SetLoad() if command == commands.SetLoad():
+                raise UserError("say what changes, for example: load set rate=400/s")
+            case commands.ServiceTime(ms) if ms > SERVICE_MS_MAX:
+                raise UserError(
+                    f"a service time is at most {SERVICE_MS_MAX}ms: it's the time for one message"
+                )
             case commands.Backup() | commands.Restart(backup=True) if not self.config.durable:
                 raise UserError("the nodes have no disks. Begin the script with `cluster ... durable=on`")
             case commands.Show("clocks", about, part) if (about, part) != (None, None):

@@ -50,6 +50,7 @@ DROPPED_MAX = 100
 ARRIVED_MAX = 40
 SENT_MAX = 1000
 USED_MAX = 60
+LOAD_SAMPLES_MAX = 60_000 // e.SAMPLE_MS
 
 
 class TracedNode(msgspec.Struct, frozen=True):
@@ -188,6 +189,8 @@ class Model:
         self.dropped_heartbeats: deque[e.MessageDropped] = deque(maxlen=DROPPED_MAX)
         self.ended = Series()
         """How many operations ended, with which outcome, and how long they took."""
+        self.load_samples: deque[e.LoadSampled] = deque(maxlen=LOAD_SAMPLES_MAX)
+        """Those of the last minute, oldest first."""
         self.tally = Tally()
         self.used: dict[NodeId, deque[e.Used]] = {}
         """The CPU and memory of each process in the last minute."""
@@ -567,6 +570,7 @@ class Model:
         e.Labeled: lambda self, event: self._change(event.node, label=event.label),
         e.ClockSkewed: lambda self, event: self._change(event.node, skew_ms=event.skew_ms),
         e.Used: lambda self, event: self.used.setdefault(event.node, deque(maxlen=USED_MAX)).append(event),
+        e.LoadSampled: lambda self, event: self.load_samples.append(event),
         e.RoleChanged: _role_changed,
         e.TimerSet: lambda self, event: self._change_running(event, timer=event),
         **dict.fromkeys((e.Logged, e.LogCut, e.Committed, e.Applied, e.Snapshotted), _log_changed),

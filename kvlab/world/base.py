@@ -14,8 +14,8 @@ from typing import Any, ClassVar, Literal, TypeVar
 import msgspec
 
 from kvlab import stages
-from kvlab.config import ClusterConfig
-from kvlab.config_check import checked, load_named_code
+from kvlab.config import SIMULATED_NODES_MAX, ClusterConfig
+from kvlab.config_check import check_node_count, checked, load_named_code
 from kvlab.env import Work
 from kvlab.errors import NoSuchNode, OperationError, OwnCodeFailed, UserError
 from kvlab.messages import Member, NodeId, Refused, RingSpec
@@ -65,16 +65,22 @@ class BaseWorld(ABC):
 
     kind: ClassVar[Literal["process", "sim"]]
     """Its name in `--world` and in recordings."""
+    nodes_max: ClassVar[int] = SIMULATED_NODES_MAX
 
     def __init__(self, config: ClusterConfig) -> None:
         self.config = checked(config)
+        check_node_count(self.config, self.config.nodes, self.nodes_max)
         load_named_code(self.config)
         self.stage = stages.find(config.stage)
         self.nodes: dict[NodeId, NodeInfo] = {}
         self._joining: set[NodeId] = set()
         self._leaving: set[NodeId] = set()
         self._change: asyncio.Task[Any] | None = None  # the last change of a design's members
-        self.faults = Faults()
+        self.faults = Faults(self.config.zone_delay_ms, self._zone_of)
+        self.service_ms = self.config.service_ms
+        """The service time of the cluster. A node that starts gets this one."""
+        self.has_service_time = self.service_ms > 0
+        """Whether any node has had a service time."""
         self.ring = RingSpec(0, self.config.members(), config.vnodes)
         self.call_timeout_ms = 4.0 * self.config.timeout_ms
         if self.stage.elections:
@@ -157,6 +163,9 @@ class BaseWorld(ABC):
     def up(self) -> list[NodeId]:
         """Return the nodes that are up."""
         return [name for name, info in self.nodes.items() if info.state is NodeState.UP]
+
+    def _zone_of(self, node: NodeId) -> str:
+        return self.nodes[node].member.zone if node in self.nodes else ""
 
     def _in_state(self, node: str, doing: str, *wanted: NodeState) -> NodeInfo:
         info = self.info(node)

@@ -15,6 +15,8 @@ from abc import abstractmethod
 from collections.abc import Sequence
 from contextlib import AbstractAsyncContextManager
 
+import msgspec
+
 from kvlab.config import ClusterConfig, with_members
 from kvlab.copies import Key
 from kvlab.errors import KvlabError, OperationError, RingChangeFailed, UserError, listed
@@ -43,7 +45,8 @@ class MemberRestart(BaseWorld):
 
     def _config_now(self) -> ClusterConfig:
         """Return the settings for a node that starts. `config` stays as it was, so a run can be repeated."""
-        return with_members(self.config, self.ring) if self.stage.restarts_to_resize else self.config
+        config = msgspec.structs.replace(self.config, service_ms=self.service_ms)
+        return with_members(config, self.ring) if self.stage.restarts_to_resize else config
 
     # -- what each world does in its own way -----------------------------------------------------
 

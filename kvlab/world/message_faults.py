@@ -7,7 +7,7 @@ waits.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from random import Random
 from typing import Literal, TypeAlias
 
@@ -50,7 +50,8 @@ CLEAR = Link()
 class Faults:
     """The state of the whole network: the partition, and what is wrong with each link, by (from, to)."""
 
-    def __init__(self) -> None:
+    def __init__(self, zone_delay_ms: int = 0, zone_of: Callable[[NodeId], str] = lambda node: "") -> None:
+        self.zone_delay_ms, self._zone_of = zone_delay_ms, zone_of
         self.groups: tuple[tuple[NodeId, ...], ...] = ()
         self.links: dict[tuple[NodeId, NodeId], Link] = {}
 
@@ -87,9 +88,15 @@ class Faults:
                 return False
         return True
 
+    def distance_ms(self, sender: NodeId, receiver: NodeId) -> int:
+        """Return the delay between the zones of two nodes. It's no fault, so `heal` doesn't end it."""
+        return self.zone_delay_ms if self._zone_of(sender) != self._zone_of(receiver) else 0
+
     def link(self, sender: NodeId, receiver: NodeId) -> Link:
         """Return what happens now to messages from `sender` to `receiver`."""
         link = self.links.get((sender, receiver), CLEAR)
+        if self.zone_delay_ms:
+            link = msgspec.structs.replace(link, delay_ms=link.delay_ms + self.distance_ms(sender, receiver))
         return msgspec.structs.replace(link, cut=True) if self.cut(sender, receiver) else link
 
     def links_from(self, sender: NodeId, receivers: Iterable[NodeId]) -> dict[NodeId, Link]:

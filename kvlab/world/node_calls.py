@@ -34,6 +34,7 @@ from kvlab.world.control_messages import (
 )
 from kvlab.world.event_emitter import values_of
 from kvlab.world.host import Host
+from kvlab.world.service_queue import Job, QueueReport
 
 D = TypeVar("D", bound=Copy | Sibling)
 
@@ -92,7 +93,10 @@ async def _operate(
     started, op, found = host.at_ms(), op or host.new_op(), None
     outcome, error, text = Outcome.OK, "", ""
     try:
-        work = host.held_back(begin())
+        if host.queue is None:
+            work = host.held_back(begin())
+        else:
+            work = host.held_back(host.in_turn(Job(kind, op, key), len(key) + len(value or b""), begin))
         seen = context_of(context) if context is not None and host.watched and host.stage.has_clocks else None
         found = await host.operation(kind, key, value, work, op, client, needs, write, seen)
     except Exception as raised:
@@ -184,6 +188,16 @@ async def watch(host: Host, on: bool) -> None:
 async def skew(host: Host, skew_ms: int) -> None:
     """From now on, the node's clock is wrong by this much."""
     host.skew_ms = skew_ms
+
+
+async def set_service_time(host: Host, service_ms: int) -> None:
+    """From now on, each message and request keeps the node busy for this long."""
+    host.set_service_time(service_ms)
+
+
+async def queue_report(host: Host) -> QueueReport | None:
+    """Return what the node's queue has done since the last report. None if it has no queue."""
+    return None if host.queue is None else host.queue.report()
 
 
 async def rot(host: Host, key: Key) -> None:

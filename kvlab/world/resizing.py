@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from kvlab.config import NODES_MAX, check_range
+from kvlab.config import check_range
+from kvlab.config_check import check_node_count
 from kvlab.env import Work
 from kvlab.errors import (
     OperationError,
@@ -32,7 +33,7 @@ class ResizeCommands(MemberRestart):
             raise UserError(f"nodes are called n1, n2, ..., so {node!r} doesn't work")
         if name in self.members():
             raise UserError(f"there already is a node {node}. The next free name is {self.next_name()}")
-        check_range("the number of nodes", len(self.members()) + 1, 1, NODES_MAX, "one machine, one screen")
+        check_node_count(self.config, len(self.members()) + 1, self.nodes_max)
         if self.stage.restarts_to_resize:
             self.stage.require_plain_member(zone, weight)
             return await self._restart_with(NodeInfo(Member(name, "z1")), joins=True)
@@ -111,7 +112,7 @@ class ResizeCommands(MemberRestart):
     def next_name(self) -> str:
         """Return the name for the next new node."""
         taken = set(self.members())
-        return next(f"n{i}" for i in range(1, NODES_MAX + 2) if f"n{i}" not in taken)
+        return next(f"n{i}" for i in range(1, len(taken) + 2) if f"n{i}" not in taken)
 
     async def _change_ring(
         self, driver: NodeId, change: Callable[..., Work[Changed]], *arguments: object

@@ -10,7 +10,6 @@ from collections import Counter
 from collections.abc import Awaitable, Callable
 from itertools import pairwise
 from pathlib import Path
-from random import Random
 from textwrap import dedent
 from typing import Any, cast
 
@@ -22,7 +21,8 @@ from kvlab.config import ClusterConfig
 from kvlab.errors import Outcome, UserError
 from kvlab.messages import NodeId, OpId
 from kvlab.script.commands import Load
-from kvlab.script.load_generator import LoadSummary, run_load
+from kvlab.script.load_generator import LoadGenerator, OutcomeCounts, Request
+from kvlab.script.load_meter import LoadMeter
 from kvlab.script.parse import ScriptError, parse_line
 from kvlab.script.run import Report, config_of, run_scenario
 from kvlab.script.session import ScriptSession
@@ -243,17 +243,19 @@ def test_load_frees_the_memory_of_finished_operations() -> None:
     tasks: weakref.WeakSet[asyncio.Task[Any]] = weakref.WeakSet()
     most = 0
 
-    async def perform(kind: str, key: bytes, value: bytes, via: str | None) -> Result:
+    async def perform(request: Request) -> Result:
         nonlocal most
         tasks.add(cast("asyncio.Task[Any]", asyncio.current_task()))
         most = max(most, len(tasks))
-        return Result(OpId("n1.0.1"), kind, key, NodeId("n1"), Outcome.OK, took_ms=0.26)
+        return Result(OpId("n1.0.1"), request.kind, request.key, NodeId("n1"), Outcome.OK, took_ms=0.26)
 
     world = SimWorld(ClusterConfig(stage=1, nodes=1))
 
-    async def main() -> LoadSummary:
+    async def main() -> OutcomeCounts:
         async with world:
-            return await run_load(Load(500, 10_000), world, perform, Random(1), "load1")
+            generator = LoadGenerator(Load(500, 10_000), world, LoadMeter(world), perform, "load1")
+            await generator.run()
+            return generator.outcomes
 
     summary = world.run(main())
     assert str(summary).startswith("5000 operations: 5000 ok")
@@ -264,7 +266,7 @@ def test_load_frees_the_memory_of_finished_operations() -> None:
 @pytest.mark.long
 @given(st.lists(st.floats(0, 2000), min_size=1), st.sampled_from([0.01, 0.5, 0.99, 1.0]))
 def test_percentiles_of_a_load_are_right_to_a_tenth_of_a_ms(times: list[float], share: float) -> None:
-    summary = LoadSummary()
+    summary = OutcomeCounts()
     for took_ms in times:
         summary.add(Result(OpId("n1.0.1"), "get", b"k", NodeId("n1"), Outcome.OK, took_ms=took_ms))
     assert summary.percentile(share) == pytest.approx(percentile(Counter(times), share), abs=0.0500001)

@@ -35,8 +35,9 @@ def test_help_offers_less_and_more_only_where_a_condition_takes_them():
     assert "All accept = and !=. Numbers also accept < <= > >=" in said
     for usage in CONDITION_USAGE.values():
         words = {"KEY": "k", "NODE": "n1", "NODE|total": "n1", "=": "<"}
+        words |= {"NODE|max": "max", "mean|p50|p99": "p99"}
         line = "expect " + " ".join(words.get(word, word) for word in re.sub(r"\[.*?]", "", usage).split())
-        if usage.split()[-1].isdigit():
+        if usage.split()[-1][0].isdigit():
             assert str(parse_line(line)) == line
         else:
             with pytest.raises(ScriptError, match="`<` makes no sense here"):

@@ -57,7 +57,7 @@ def test_command_that_stage_4_does_not_support_is_refused(line: str, said: str) 
         ("cluster stage=11", "there is no stage 11"),
         ("cluster stage=1 nodes=3", "always has nodes=1"),
         ("cluster stage=3 n=3", "always has n=1"),
-        ("cluster stage=4 nodes=40", "must be 3 to 12"),
+        ("cluster stage=4 nodes=101", "must be 3 to 100"),
         ("cluster stage=1\nslow n1 80ms", "no network"),
         ("cluster stage=1\nat 1s add n2", "no ring"),
         ("cluster stage=4\nlose Keep of w1 from n1 to n2", "chance=named"),

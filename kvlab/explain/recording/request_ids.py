@@ -10,11 +10,12 @@ from contextvars import ContextVar
 from itertools import count
 
 from kvlab.check.history import Operation
-from kvlab.messages import NodeId
+from kvlab.messages import NodeId, OpId
 from kvlab.script.client import NOTHING, SeenValues
 from kvlab.script.commands import Delete, Get, Put
 from kvlab.script.session import ScriptSession
 from kvlab.world.control_messages import Result
+from kvlab.world.event_emitter import NO_OP
 from kvlab.world.world import World
 
 request_id: ContextVar[int] = ContextVar("request_id", default=-1)
@@ -28,10 +29,14 @@ class SessionWithIds(ScriptSession):
         """The id of each operation in the `history`."""
 
     async def run(
-        self, command: Put | Get | Delete, via: NodeId | None = None, seen: SeenValues = NOTHING
+        self,
+        command: Put | Get | Delete,
+        via: NodeId | None = None,
+        seen: SeenValues = NOTHING,
+        op: OpId = NO_OP,
     ) -> Result:
         request_id.set(next(self._next_ids))
-        return await super().run(command, via, seen)
+        return await super().run(command, via, seen, op)
 
     def _remember(self, operation: Operation) -> None:
         self.ids.append(request_id.get())

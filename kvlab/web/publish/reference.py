@@ -15,7 +15,7 @@ import click
 from kvlab.check.stage_guarantees import GUARANTEES
 from kvlab.cli import GROUPS, main
 from kvlab.cli.options import OPTIONS
-from kvlab.config import NODES_MAX, ClusterConfig
+from kvlab.config import NODES_MAX, SIMULATED_NODES_MAX, ClusterConfig
 from kvlab.core import raft_state_machine
 from kvlab.course import workspace_zip
 from kvlab.course.chapters import chapters
@@ -42,6 +42,7 @@ from kvlab.script.commands import USAGE, kind_of
 from kvlab.script.conditions import CONDITIONS
 from kvlab.script.find_demos import demos
 from kvlab.script.help import EXPLAINED, NODE
+from kvlab.script.load_generator import IN_FLIGHT_MAX, MODELED_IN_FLIGHT_MAX
 from kvlab.settings import SETTINGS
 from kvlab.stages import STAGES
 from kvlab.text import textfile
@@ -57,6 +58,7 @@ from kvlab.world.process import child_handle
 from kvlab.world.process.resp import parser as resp_parser
 from kvlab.world.process.resp import server
 from kvlab.world.process.resp import session as resp_session
+from kvlab.world.service_queue import QUEUE_MAX
 
 DOCS = Path(__file__).parents[3] / "docs"
 
@@ -69,6 +71,7 @@ EXAMPLES = {
         "begin": "begin put cart:42 bread as ann",
         "quorum": "quorum r=1 w=1",
         "load": "load 200/s for 10s reads=80%",
+        "service-time": "service-time 50ms at n3",
     },
     "Break something": {
         "kill": "kill cart:42#1",
@@ -262,7 +265,18 @@ def limits_table(*rows: tuple[str, str, str]) -> str:
 def cluster_limits() -> Iterator[str]:
     yield "## Clusters and Redis clients"
     yield limits_table(
-        ("nodes in a cluster", str(NODES_MAX), _NO_START),
+        ("nodes in a cluster of processes", str(NODES_MAX), _NO_START),
+        ("nodes in the simulator", str(SIMULATED_NODES_MAX), _NO_START),
+        (
+            "messages and requests in a node's queue, with a `service-time`",
+            f"{QUEUE_MAX:,}",
+            "the node drops messages, and refuses the requests of a scenario",
+        ),
+        (
+            "requests of one `load` in flight",
+            f"{IN_FLIGHT_MAX}, or {MODELED_IN_FLIGHT_MAX:,} with a `service-time` or a client option",
+            "a request is held back, and counts as not served",
+        ),
         (
             "startup time of a node's process",
             f"{child_handle.START_LIMIT_S:g} s, "

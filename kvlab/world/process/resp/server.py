@@ -26,13 +26,16 @@ from typing import cast
 
 from kvlab.copies import NOTHING, Item
 from kvlab.world.coroutine_stepping import when
+from kvlab.world.event_emitter import NO_OP
 from kvlab.world.host import Host
 from kvlab.world.process.access_control import listen, own_name
 from kvlab.world.process.resp.commands import start
 from kvlab.world.process.resp.data_commands import only
+from kvlab.world.process.resp.dispatch import COMMANDS
 from kvlab.world.process.resp.parser import Parser, Request
 from kvlab.world.process.resp.replies import OK, bulk, error
 from kvlab.world.process.resp.session import RedisSession, Serving
+from kvlab.world.service_queue import Job
 
 WRITE_BYTES = 256 * 1024
 """Send replies when they have this many bytes, even in the middle of a chunk."""
@@ -103,6 +106,15 @@ class OneTooMany(asyncio.Protocol):
         stream = cast(asyncio.Transport, transport)
         stream.write(error("ERR max number of clients reached"))  # redis-py knows exactly these words
         stream.close()
+
+
+def job_for(request: Request) -> Job:
+    """Describe a request for the node's queue. The reports name only commands that exist."""
+    command = COMMANDS.get(request[0].upper())
+    if command is None:
+        return Job("unknown commands", NO_OP, None)
+    has_key = command.usage.split()[1:2] == ["key"] and len(request) > 1
+    return Job(command.name, NO_OP, request[1] if has_key else None)
 
 
 IDLE = object()
@@ -189,6 +201,8 @@ class RedisConnection(asyncio.Protocol):
                     del self._unparsed[:TURN_BYTES]
                     yield None  # parsing took a turn
             request = backlog.popleft()
+            if host.queue is not None:  # a connection has one job at most, so a full queue can take it
+                yield from host.queue.turn(job_for(request), sum(map(len, request)))
             direct = not (session.locked or session.transaction)
             bare = direct and not (session.contexts or host.watched)  # the session has nothing to add
             try:
