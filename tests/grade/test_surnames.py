@@ -71,6 +71,7 @@ def test_piece_at_the_end_of_a_name_leaves_the_surname_before_it():
     [
         ["ann_ring.py", "ann_store.py"],
         ["ann_ring/ring.py", "ann_store/store.py"],
+        ["ann ring/ring.py", "ann store/store.py"],
         ["ann_ring.py", "ann_ring (1).py"],
         ["ann_ring/ring.py", "ann/store.py"],
         ["ann_mydb_1.py", "ann/mydb_1.py"],
@@ -127,6 +128,11 @@ CLONES = "Name,GitHub username\nAnna Lee,anna\nA. Kern,anna-ring\nBo Roe,bo\nCy 
 def test_login_that_is_a_first_name_takes_no_other_students_folder(path, files, asked):
     hand_in(path, "Anna Lee/essay.pdf")
     assert gathered(LOGINS) == (files | {"Anna Lee": files.get("Anna Lee", 0) + 1}, asked)
+
+
+def test_name_is_no_question_if_both_readings_give_one_student():
+    hand_in("anna_ring/ring.py", "Bo Roe/ring.py")
+    assert gathered("Name,Login\nAnna Ring,anna\nBo Roe,bo\n") == ({"Anna Ring": 1, "Bo Roe": 1}, set())
 
 
 def test_clone_goes_to_the_login_that_ends_like_a_piece():

@@ -45,7 +45,7 @@ def labels(work: Mapping[str, set[Key]], names: Names, named: Sequence[Exercise]
     }
     namesakes = defaultdict(list)
     for entry in entries.values():
-        if not _lacks_its_piece(entry) or _is_certain(entry.short, names):
+        if not _lacks_its_piece(entry):
             namesakes[entry.short].append(entry)
     return {part: _label(entry, namesakes[entry.short], names) for part, entry in entries.items()}
 
