@@ -10,6 +10,7 @@ from kvlab.lab.captions.scene_caption import repair_advice, sentence
 from kvlab.lab.drivers.seek_targets import Moment
 from kvlab.lab.picture.animation import Film
 from kvlab.lab.screen.advice import advice_after
+from kvlab.lab.screen.load_captions import lasting_failure, load_sentence, next_key
 from kvlab.lab.tabs.view_model import Caption, View
 from kvlab.lab.tour_runner import TourRunner
 from kvlab.lab.tours.tour import NO_TOUR, Offer
@@ -17,7 +18,29 @@ from kvlab.trace.events import Shown
 
 
 def caption_of(view: View, film: Film, touring: TourRunner) -> Caption:
-    """Return the sentence about the film's frame, with the most urgent thing that you could do next."""
+    """Return the sentence about the open tab, with the most urgent thing that you could do next."""
+    caption = _of_the_film(view, film, touring)
+    return _in_the_load_tab(view, caption, touring) if view.tab == "load" and view.ready else caption
+
+
+def _in_the_load_tab(view: View, usual: Caption, touring: TourRunner) -> Caption:
+    """Name the bottleneck. The step is about the load too, unless time stands still or the tour runs it."""
+    said = load_sentence(view)
+    caption = replace(usual, sentence=said or usual.sentence)
+    if view.moment.kind == "replay":
+        return replace(caption, advice=lasting_failure(view))
+    if view.moment.in_past or view.moment.paused or touring.busy or touring.runner.visiting:
+        return caption
+    if touring.is_alone and view.model.load_samples:
+        return caption
+    if view.setting.demand is not None:
+        return Caption(caption.sentence, lasting_failure(view) or next_key(view))
+    if view.loading or not view.in_state("up"):
+        return caption
+    return Caption(said or "No load runs.", f"Send {view.demand.rate:,} customers a second.", "load", "or l")
+
+
+def _of_the_film(view: View, film: Film, touring: TourRunner) -> Caption:
     if not view.ready and not view.moment.in_past:
         return Caption(starting(view.model))
     said = sentence(film)

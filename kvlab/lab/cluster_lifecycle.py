@@ -7,12 +7,15 @@ import time
 from collections.abc import Callable, Sequence
 from functools import partial
 
-from kvlab.config import ClusterConfig
+from kvlab.config import NODES_MAX, ClusterConfig
+from kvlab.errors import UserError
 from kvlab.lab.animation_clock import Player, SimulationStopped
 from kvlab.lab.drivers.base import Driver
+from kvlab.lab.drivers.simulated import SimDriver
 from kvlab.lab.notices import Notices
 from kvlab.lab.typed_commands import do_line, failure_of, result_of
 from kvlab.script.step_result import Step
+from kvlab.world.sim import SimWorld
 
 
 class Runner:
@@ -77,6 +80,19 @@ class Runner:
                 await old.close()
                 raise
         await self.start()
+
+    async def move_to_simulator(self, config: ClusterConfig) -> None:
+        """Replace your real processes by a simulated cluster. Raises KvlabError if they must stay."""
+        await self.come_back()
+        old = self.driver
+        if old.fixed:
+            raise UserError(f"This cluster stays: {old.fixed}")
+        old.flush()
+        await self.swap(SimDriver(SimWorld(config)))
+        recording = " The recording ends here." if old.is_recorded else ""
+        self.say(
+            f"Only {NODES_MAX} servers can be real processes, so the lab now uses the simulator.{recording}"
+        )
 
     async def visit(self, driver: Driver, since: int | None = None) -> None:
         """Show a cluster that has started elsewhere, and play its log from the place `since`.

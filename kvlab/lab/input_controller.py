@@ -6,19 +6,21 @@ its own keys.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Sequence
 from functools import partial
 
 from kvlab.config import ClusterConfig
 from kvlab.course.progress import user_state
 from kvlab.lab import actions
-from kvlab.lab.actions import Action, load_line, load_rate
+from kvlab.lab.actions import Action
 from kvlab.lab.cluster_lifecycle import Runner
 from kvlab.lab.defaults import default_config
 from kvlab.lab.dialogs import Dialog, OpenDialog
 from kvlab.lab.drawing.server_clicks import clicked_server
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.key_handlers.customers import CustomerKeys
+from kvlab.lab.key_handlers.load import LoadKeys
 from kvlab.lab.key_handlers.playback import PlaybackKeys
 from kvlab.lab.prompts import NumberPrompt, SidesPrompt
 from kvlab.lab.screen import help_pages
@@ -28,9 +30,8 @@ from kvlab.lab.screen_state import Begin, ScreenState
 from kvlab.lab.tours.tour import check_command, next_tour
 from kvlab.lab.typed_commands import explained, failure_of
 from kvlab.script.help import Page, help_on
-from kvlab.script.load_generator import KEYS
 
-LOAD_QUESTION = f"A load overwrites key:1 to key:{KEYS} in --data-dir. Start it? (y/n)"
+LOAD_QUESTION = "A load overwrites key:1 to key:{} in --data-dir. Start it? (y/n)"
 
 
 class Controls(ScreenState):
@@ -67,7 +68,8 @@ class Controls(ScreenState):
         }
         self._playback_keys = PlaybackKeys(runner)
         customer_keys = CustomerKeys(runner, lambda: self.customers, self.view, self._ask)
-        self.handlers |= customer_keys.handlers | self._playback_keys.handlers
+        self._load_keys = LoadKeys(self, self.act, self._ask)
+        self.handlers |= customer_keys.handlers | self._playback_keys.handlers | self._load_keys.handlers
 
     async def start(self, *, first_put: bool = True) -> None:
         """Start the cluster, and begin its tour, so there's something to watch."""
@@ -134,7 +136,7 @@ class Controls(ScreenState):
             if name.startswith("!cluster "):
                 self.ask_before_replacing(f"start one with {name.split()[1]}", partial(self._run, name))
             elif self.driver.has_data_dir and _starts_a_load(name):
-                self.confirm(LOAD_QUESTION, partial(self._run, name))
+                self.confirm(LOAD_QUESTION.format(self.view().demand.keys), partial(self._run, name))
             elif name.startswith("!"):
                 self._run(name)
             elif action := next((action for action in self.keys if action.name == name), None):
@@ -321,9 +323,7 @@ class Controls(ScreenState):
             case "messages":
                 self.selection.move_message(view, by)
             case _:
-                self._load_rate = load_rate(view, -by)
-                if view.loading:
-                    self.act(f"!load stop\n{load_line(view, self._load_rate)}")
+                self._load_keys.change_rate(-by)
 
     def _turn_help(self) -> None:
         self._help = (self._help + 1) % (help_pages.count(self.view(), page_size(self.size)) + 1)
@@ -336,4 +336,4 @@ class Controls(ScreenState):
 
 
 def _starts_a_load(action: str) -> bool:
-    return action.startswith("!load ") and action != "!load stop"
+    return action.startswith("!") and re.search(r"^load \d", action[1:], re.MULTILINE) is not None

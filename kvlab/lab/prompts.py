@@ -90,6 +90,28 @@ class NumberPrompt:
         return name
 
 
+class CountPrompt:
+    """Asks for a number of up to three digits. Enter ends it, or takes the suggestion."""
+
+    def __init__(self, question: str, suggestion: int) -> None:
+        self._question, self._suggestion, self._typed = question, str(suggestion), ""
+
+    @property
+    def prompt(self) -> str:
+        if self._typed:
+            return f"{self._question} {self._typed}   (Enter, or Esc)"
+        return f"{self._question} (Enter: {self._suggestion}, Esc: none)"
+
+    def takes(self, key: str, character: str = "") -> bool:
+        return key.isdecimal() or key in ("enter", "backspace")
+
+    def press(self, key: str, character: str = "") -> str | None:
+        if key == "enter":
+            return self._typed or self._suggestion
+        self._typed = self._typed[:-1] if key == "backspace" else (self._typed + key)[:3]
+        return None
+
+
 class SidesPrompt:
     """Asks for the two sides of a cut. A node's number moves it to the other side, and Enter ends."""
 

@@ -19,6 +19,8 @@ from kvlab.lab.drawing.server_clicks import click_on
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.drivers.base import Driver
 from kvlab.lab.drivers.customers import Customers
+from kvlab.lab.experiment.settings import Demand
+from kvlab.lab.experiment.trials import Trials
 from kvlab.lab.picture.scene import Scene, scene_of
 from kvlab.lab.prompts import TextPrompt
 from kvlab.lab.screen import panels
@@ -38,8 +40,6 @@ from kvlab.trace.tally import Tally
 Begin: TypeAlias = Callable[[Coroutine[Any, Any, None]], "asyncio.Task[None]"]
 """Does work in the background."""
 
-LOAD_RATE = 200
-
 
 class ScreenState:
     """The open tab, selection and dialogs. With the cluster's state, they make a `View`."""
@@ -55,12 +55,13 @@ class ScreenState:
         self.view_filters: list[Callable[[View], View]] = []  # others' last word on each view
         self.compose: Callable[[View, Size, Theme, Scene], Canvas] = compose  # a demo has its own
         self.wants_panels: Callable[[], bool] = lambda: True  # in a large window, until you press L
+        self.next_demand: Demand | None = None  # of the load that `l` starts
         self._other_choice: Model | None = None
         self._lines_before = 0  # of this cluster
         self._confirm: tuple[str, Callable[[], object]] | None = None  # a question, and what y does
         self._help = 0
         self._heartbeats = self._covered = False
-        self._load_rate = LOAD_RATE
+        self._trials = Trials()
         self._page: Callable[[View], Page] | None = None  # made again for each picture
         self._tab_before: Tab = "cluster"
         self._config, self._model = self.driver.config, self.driver.timeline.newest
@@ -200,8 +201,8 @@ class ScreenState:
             heartbeats=self._heartbeats,
             has_next_tour=next_tour(driver.config.number) is not None and can_tour,
             loading=str(load.load) if load is not None else "",
-            load_left_ms=load.load.ms - (view.now_ms - load.since_ms) if load is not None else 0.0,
-            load_rate=self._load_rate,
+            next_demand=self.next_demand,
+            trials=self._trials.follow(self._config, model, view.now_ms),
             prompt=self.dialog.question.prompt if self.dialog else prompt,
         )
         if self.tab == "messages":

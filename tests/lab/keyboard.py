@@ -23,7 +23,7 @@ LIMIT_S, STEP_MS = 120.0, 20
 
 class Keyboard:
     def __init__(self, loop, driver, size):
-        self.loop, self.tasks = loop, []
+        self.loop, self.tasks, self.leaves_loads = loop, [], False
         self.controls = Controls(Runner(driver, animate=False), Theme(), self.begin)
         self.controls.size, self.controls.touring.read_s = size, 0.0
         for name in ("quit", "command", "save", "go_to", "palette", "lesson"):
@@ -40,13 +40,15 @@ class Keyboard:
             action()
             runner = self.controls.runner
             async with asyncio.timeout(LIMIT_S):
-                while not all(task.done() for task in self.tasks):
+                while self._is_busy():
                     if not runner.driver.paused:  # in equal steps, however fast this machine is
                         runner.driver.world.run_to(runner.driver.world.at_ms() + STEP_MS)
                     runner.tick(1e-6)
                     await asyncio.sleep(0)
-            while self.tasks:
-                self.tasks.pop().result()
+            for task in [task for task in self.tasks if task.done()]:
+                self.tasks.remove(task)
+                if not (task.cancelled() and self.leaves_loads):  # a fresh cluster cancels the old load
+                    task.result()
             if not runner.driver.paused:
                 runner.driver.world.run_to(runner.driver.world.at_ms() + wait_ms)
             if runner.player.replay is None:
@@ -54,7 +56,13 @@ class Keyboard:
             self.canvas = self.controls.draw()
 
         self.loop.run(until_done())
-        return self.screen if not self.tasks else self.do(lambda: None, 0)  # drawing may read the source
+        return self.screen if not self._is_busy() else self.do(lambda: None, 0)  # drawing may read the source
+
+    def _is_busy(self):
+        """Return whether anything still runs. With `leaves_loads`, a load doesn't count."""
+        pending = sum(not task.done() for task in self.tasks)
+        loads = len(self.controls.driver.run.session.loading) if self.leaves_loads else 0
+        return pending > loads
 
     def press(self, keys):
         for key in keys.split():

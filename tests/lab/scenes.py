@@ -83,7 +83,7 @@ def scenes() -> dict[str, View]:
             moment=msgspec.structs.replace(PAST, kind="replay", speed=4.0),
             why_not_do="a recording",
         ),
-        "load": view(births(), loaded(), tab="load", loading="load 100/s for 30s", load_left_ms=25_000.0),
+        "load": view(births(), loaded(), tab="load"),
         "mirrors": view(births(3), mirrored(), stage=2, nodes=3),
         "beliefs": view(births(), put(), *failure_noticed(), stage=7, now_ms=3300.0),
         "hints": view(births(), put(), hinted_write(), stage=8, now_ms=2500.0),

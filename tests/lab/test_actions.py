@@ -13,6 +13,7 @@ from kvlab.lab.drivers.seek_targets import Moment
 from kvlab.lab.tabs.view_model import View
 from kvlab.messages import NodeId
 from kvlab.script.parse import ScriptError, parse_line
+from kvlab.trace.cluster_state import TracedNode
 from kvlab.trace.events import NodePaused, Shown
 from tests.lab.keyboard import open_lab
 from tests.lab.sample_events import births, cut, death, messages_in_flight, put, view
@@ -28,6 +29,7 @@ WOUNDED = view(births(), put(), death("n3", 400), [NodePaused(401, NodeId("n2"))
 def test_each_action_writes_a_valid_command(action: Action, seen: View) -> None:
     assert action.line is not None
     seen = msgspec.structs.replace(seen, wire=view(births(), messages_in_flight()).wire)
+    seen = msgspec.structs.replace(seen, nodes=(*seen.nodes, TracedNode(NodeId("n6"), "z2", state="up")))
     for node in action.nodes(seen) if action.nodes else [NodeId("")]:
         for line in action.line(seen, node).splitlines():
             assert line == "cluster choice=ap" or str(parse_line(line)) == line
@@ -65,7 +67,7 @@ def test_the_footer_has_the_keys_that_you_need_now() -> None:
     assert keys_of(WELL) == "w g k r p ? q"
     assert keys_of(WOUNDED) == "w g O h k ? q"
     assert keys_of(view(births(), moment=Moment(kind="sim", paused=True))) == "space b n w g ? q"
-    assert keys_of(view(births(), tab="load")) == "down l w g k ? q"
+    assert keys_of(view(births(), tab="load")) == "l k w g p ? q"
     assert keys_of(view(births(), more_keys=("lesson",))) == "w g k p Tab ? q"
 
 

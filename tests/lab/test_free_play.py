@@ -114,7 +114,7 @@ def test_a_load_on_a_data_directory_only_starts_after_a_y_and_stops_without_one(
     async def test(pilot, app):
         app.driver.has_data_dir = True
         await pilot.press("5", "l")
-        await shows(pilot, app, "key:1 to key:100")
+        await shows(pilot, app, "key:1 to key:1000")
         await pilot.press("n", "g")
         await did(pilot, app, "get cart:42")
         assert not any(line.startswith("load") for line in lines_done(app))

@@ -80,7 +80,7 @@ def with_caption(canvas: Canvas, view: View, scene: Scene | None, four: panels.P
     if view.moment.in_past:
         rows -= 1
         caption.time_line(canvas, rows, view.moment)
-    elif view.tally is not None and view.tab in ("cluster", "load"):
+    elif view.tally is not None and view.tab == "cluster":
         rows -= 1
         center(canvas, Box(0, 0, canvas.width, 1), rows, tally_line(view, canvas.width))
     if four is not None:

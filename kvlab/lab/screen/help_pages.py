@@ -53,6 +53,17 @@ WITH_A_DESIGN = (
     ("f", "Each save runs the fuzzer. Watch the run that it found."),
     ("u", "Load your edit into a fresh cluster."),
 )
+IN_THE_LOAD_TAB = (
+    ("l", "Start a load, or stop it. It turns the model on."),
+    ("up", "Send more customers a second. down sends fewer."),
+    ("B", "Send a short rush."),
+    ("H T", "Change the hot key's share, or the retries."),
+    ("N Z", "Start over with other servers, or with zones."),
+    ("F", "Make all servers faster."),
+    ("I", "Cut off a zone. h heals the network."),
+    ("click", "a server to kill or restart it."),
+    PALETTE,
+)
 IN_A_REPLAY = (
     ("< >", "Jump to the news before, or after."),
     ("/", "Go to a time, such as 12.4s."),
@@ -84,6 +95,7 @@ def _first(canvas: Canvas, view: View) -> None:
     also = IN_A_DEMO if view.narration else IN_A_REPLAY if view.moment.kind == "replay" else IN_THE_LAB
     also = also if view.design is None else WITH_A_DESIGN
     also = (RESIZE, *also) if view.design is not None and view.stage.resizes else also
+    also = IN_THE_LOAD_TAB if view.tab == "load" and not view.why_not_do else also
     also = (*_of_the_stage(view), *(row for row in also if row[0] != "o" or actions.pictures_of(view.stage)))
     spare = canvas.height - 1 - len(rows) - len(also)
     top, gap = int(spare > 1), int(spare > 0)

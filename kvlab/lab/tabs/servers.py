@@ -11,7 +11,7 @@ from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import fit, printable
 from kvlab.lab.drawing.theme import BACKGROUND, DEAD, DIM, FAINT, TEXT, node_color
 from kvlab.lab.tabs import servers_panels
-from kvlab.lab.tabs.load import latency
+from kvlab.lab.tabs.load.latency_row import latency
 from kvlab.lab.tabs.styled_lines import value_color
 from kvlab.lab.tabs.view_model import View
 

@@ -16,6 +16,9 @@ from kvlab.facts.stale_replicas import KeyCopies
 from kvlab.lab.defaults import DEFAULT_KEY
 from kvlab.lab.drivers.customers import Customers
 from kvlab.lab.drivers.seek_targets import Moment
+from kvlab.lab.experiment.knobs import first_demand
+from kvlab.lab.experiment.settings import Demand, Setting, setting_of
+from kvlab.lab.experiment.trials import Trial
 from kvlab.lab.tabs.message_rows import MessageRow
 from kvlab.lab.tabs.source_lines import Source
 from kvlab.messages import NodeId, OpId
@@ -126,8 +129,8 @@ class View(msgspec.Struct, frozen=True, kw_only=True):
 
     # Load
     loading: str = ""  # the line of the load that runs
-    load_left_ms: float = 0.0
-    load_rate: int = 200  # operations per second of the next load
+    next_demand: Demand | None = None  # of the next load, once you have chosen one
+    trials: tuple[Trial, ...] = ()  # in the load tab, the settings that you have tried
 
     # The rest of the screen
     tab: Tab = "cluster"
@@ -150,6 +153,16 @@ class View(msgspec.Struct, frozen=True, kw_only=True):
     page: Page | None = None  # to read instead of the tab
     narration: Narration | None = None  # in a demo
     design: Design | None = None
+
+    @property
+    def setting(self) -> Setting:
+        """The settings of the cluster and of its load, at this moment."""
+        return setting_of(self.model, self.now_ms)
+
+    @property
+    def demand(self) -> Demand:
+        """The load that runs, or else the one that a key would start."""
+        return self.setting.demand or self.next_demand or first_demand(self.stage, len(self.nodes))
 
     @property
     def wire_shown(self) -> tuple[MessageRow, ...]:

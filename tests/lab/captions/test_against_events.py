@@ -115,7 +115,7 @@ class Skeptic(Reader):
         view = view_of(model, now_ms=facts.now_ms)
         view = replace(view, simulated=True, wire=in_flight(model, facts.now_ms, known))
         yield " ".join(" ".join(panel(messages_tab.draw, (110, 24), view)).split())
-        yield " ".join(panel(load_tab.draw, (70, 10), view)[1].split())
+        yield " ".join(panel(load_tab.draw, (70, 10), view)[-1].split())
         source = source_once(view.stage)
         for event in view.op.events if view.op else ():
             if id(event) in self.placed:

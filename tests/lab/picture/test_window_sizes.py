@@ -313,7 +313,7 @@ def test_the_help_says_what_a_restart_keeps() -> None:
         assert words in "".join(compose(view(births(), help=1, durable=durable), (80, 24), Theme()).text())
 
 
-@pytest.mark.parametrize(("size", "pages"), [((60, 20), 4), ((80, 24), 3), ((120, 40), 2)])
+@pytest.mark.parametrize(("size", "pages"), [((60, 20), 5), ((80, 24), 3), ((120, 40), 2)])
 def test_all_other_keys_are_one_key_further(size: tuple[int, int], pages: int) -> None:
     assert help_pages.count(view(births()), page_size(size)) == pages
     read = [compose(view(births(), help=page), size, Theme()).text() for page in range(2, pages + 1)]

@@ -10,7 +10,7 @@ import pytest
 from textual.pilot import Pilot
 
 from kvlab.design.examples import example
-from kvlab.lab.actions import LOAD_RATES, find, load_rate
+from kvlab.lab.actions import find
 from kvlab.lab.app import LabApp
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import short_ms
@@ -18,7 +18,7 @@ from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.drivers.live import LiveDriver
 from kvlab.lab.drivers.seek_targets import Moment
 from kvlab.lab.screen.compose import compose
-from kvlab.lab.tabs.load import columns, scale, spark
+from kvlab.lab.tabs.load.plots import columns, scale, spark
 from kvlab.lab.tabs.message_rows import arrived, in_flight
 from kvlab.lab.tabs.view_model import View
 from kvlab.messages import NodeId, OpId
@@ -36,7 +36,6 @@ from tests.lab.sample_events import (
     KEY,
     births,
     config,
-    death,
     loaded,
     messages_in_flight,
     model_of,
@@ -221,34 +220,27 @@ def test_failures_in_the_last_second_are_marked_without_color() -> None:
     plain = drawn(seen, theme=Theme(color=False))
     assert "75 ok  0 failed  25 unknown" in plain
     assert re.search(r"p50 3\.[567] ms  p99 3\.[567] ms", plain)
-    assert plain.count("✗") == 4
-    assert drawn(seen, theme=Theme(ascii=True)).count("X") == 4
+    assert "✗ not served" in plain
+    assert re.search(r" ✗✗│", plain)
+    assert re.search(r" XX\|", drawn(seen, theme=Theme(ascii=True)))
 
 
-def test_the_plot_ends_with_the_last_full_quarter_of_a_second() -> None:
+def test_the_plot_ends_with_the_last_full_half_second() -> None:
     one: list[AnyEvent] = [OpEnded(1000.0, NodeId("n1"), OpId("n1.0.1"), "get", KEY, "ok", 1.0)]
 
     def column(now_ms: float) -> int:
         rows = drawn(view(births(), one, tab="load", now_ms=now_ms)).splitlines()
-        return next(row.index("█") for row in rows if row.startswith("     0 │"))
+        return next(row.index("█") for row in rows if row.startswith("│    0 "))
 
-    assert column(1499.0) == column(1250.0) == 76
-    assert column(1750.0) == 74
+    assert column(1999.0) == column(1500.0) == 73
+    assert column(2500.0) == 71
 
 
 def test_cpu_and_memory_are_shown_for_real_processes_only() -> None:
     wide = drawn(view(births(), loaded(), tab="load"))
-    assert re.search(r"n4 +128% +34 MB +[▁-█]+", wide)
-    assert "n3  no numbers yet" in wide
-    assert "simulated nodes share one process" in drawn(view(births(), tab="load", simulated=True))
-
-
-def test_the_rate_of_a_load_stops_at_the_ends_of_its_scale() -> None:
-    seen = view(births(), tab="load", load_rate=200)
-    assert load_rate(seen, 1) == 500
-    assert load_rate(seen, -1) == 100
-    assert load_rate(seen, -99) == LOAD_RATES[0]
-    assert load_rate(seen, 99) == LOAD_RATES[-1]
+    assert re.search(r"n4 +[▁-█]+ +128% +34 MB", wide)
+    assert "n3 no numbers" in wide
+    assert "CPU" in wide
 
 
 def test_a_scale_is_round_and_higher_than_its_values() -> None:
@@ -260,24 +252,23 @@ def test_a_scale_is_round_and_higher_than_its_values() -> None:
 def test_keys_start_a_load_change_its_rate_and_stop_it() -> None:
     async def load(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "5/5 up")
-        await pilot.press("5", "down", "down")
-        await shows(pilot, app, "l starts 50 operations per second")
+        await pilot.press("5", "down")
+        await shows(pilot, app, "Send 50 customers a second")
         await pilot.press("l")
-        await shows(pilot, app, "load 50/s for 30s", "s left")
-        await until(
-            pilot,
-            app,
-            lambda: any(each.ok for each in app.driver.model.ended.quarters()),
-            "operations to end",
-        )
+        await shows(pilot, app, "l stop load", "No server is full")
         await pilot.press("down")
-        await until(pilot, app, lambda: view_in(app).loading == "load 20/s for 30s", "the other rate")
+        await until(pilot, app, lambda: view_in(app).loading.startswith("load 20/s"), "the other rate")
         await pilot.press("l")
         await until(pilot, app, lambda: not view_in(app).loading, "the load to end")
         lines = [getattr(entry, "line", "") for entry in app.driver.model.log][-4:]
-        assert lines == ["load 50/s for 30s", "load stop", "load 20/s for 30s", "load stop"]
+        assert lines == [
+            "service-time 5ms",
+            "load 50/s for 10m reads=80% keys=1000 arrivals=random patience=500ms",
+            "load set rate=20/s",
+            "load stop",
+        ]
         await type_line(pilot, "load 10/s for 100ms")
-        await shows(pilot, app, "load 10/s for 100ms: 1 operations: 1 ok")
+        await shows(pilot, app, "load 10/s for 100ms: 1 ")
 
     lab(load, first_put=False)
 
@@ -288,7 +279,10 @@ def test_real_processes_are_measured() -> None:
         await shows(pilot, app, "5/5 up")
         await pilot.press("5")
         await until(
-            pilot, app, lambda: len(re.findall(r"n[1-5] +\d+% +\d+ MB", text(app))) == 5, "five processes"
+            pilot,
+            app,
+            lambda: len(re.findall(r"n[1-5] [ ▁-█]+\d+% +\d+ MB", text(app))) == 5,
+            "five processes",
         )
         await pilot.press("4", "enter")
         await shows(pilot, app, "--world sim lets you decide about messages")
@@ -339,16 +333,6 @@ def test_a_message_that_you_lost_never_arrives() -> None:
     lab(drop, first_put=False)
 
 
-def test_a_load_without_a_node_says_so() -> None:
-    dead = view(
-        births(1), loaded(), death("n1", 6000), stage=1, nodes=1, tab="load", loading="load 100/s for 30s"
-    )
-    assert "no node is up to take a request" in drawn(dead)
-    assert "to take a request" not in drawn(
-        view(births(1), loaded(), tab="load", loading="load", stage=1, nodes=1)
-    )
-
-
 @pytest.mark.parametrize(
     ("ms", "text"), [(0.032, "0.03 ms"), (0.4, "0.4 ms"), (1.84, "1.8 ms"), (1509.6, "1510 ms")]
 )
@@ -364,7 +348,9 @@ def test_an_ascii_plot_has_only_the_signs_of_its_legend() -> None:
 
 @pytest.mark.parametrize("moment", [Moment(in_past=True), Moment(kind="replay")])
 def test_the_past_never_says_that_there_was_no_load(moment: Moment) -> None:
-    assert "LOAD  all operations up to this" in drawn(view(births(), loaded(), tab="load", moment=moment))
+    seen = drawn(view(births(), loaded(), tab="load", moment=moment, why_not_do="the past"))
+    assert re.search(r"served [1-9]", seen)
+    assert "No load" not in seen
 
 
 def test_a_recording_of_the_simulator_does_not_wait_for_cpu_numbers() -> None:

@@ -6,7 +6,7 @@ import pytest
 
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.tabs import data, load, servers, styled_lines
-from kvlab.lab.tabs.load import latency
+from kvlab.lab.tabs.load.latency_row import latency
 from kvlab.lab.tabs.servers_panels import belief_about, matrix, matrix_rows
 from kvlab.lab.tabs.view_model import View
 from kvlab.messages import NodeId, OpId
@@ -100,7 +100,8 @@ def test_a_slow_operation_has_a_higher_bar_and_a_failed_one_a_sign() -> None:
 
 def test_load_tab_explains_both_colors_of_its_latency_at_any_width() -> None:
     for width in (80, 100, 120):
-        (title,) = (row for row in panel(load.draw, (width, 24), view(births())) if "log scale" in row)
+        rows = panel(load.draw, (width, 24), view(births()), theme=Theme(color=False))
+        (title,) = (row for row in rows if "log scale" in row)
         assert "█" in title
         assert "░" in title
         assert "p99" in title

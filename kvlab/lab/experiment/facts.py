@@ -1,0 +1,126 @@
+"""LoadFacts: everything that the charts and the bars of a load show, at one moment."""
+
+from __future__ import annotations
+
+from itertools import pairwise
+from typing import NamedTuple
+
+import msgspec
+from msgspec.structs import replace
+
+from kvlab.facts.load import LoadSummary, ServerLoad, last_samples
+from kvlab.lab.drawing.server_clicks import click_on
+from kvlab.lab.experiment import traffic
+from kvlab.lab.experiment.setting_words import change_between
+from kvlab.lab.experiment.settings import Period, Setting, periods_of
+from kvlab.lab.experiment.traffic import COLUMN_MS, Traffic
+from kvlab.messages import NodeId
+from kvlab.trace.cluster_state import Model, State
+
+RECENT_MS = 2000
+"""The time that "now" stands for, in the bars, the legends and the sentence."""
+OUTDATED_MS = 1000
+"""After this long without a sample, nothing is measured any more."""
+
+
+class Mark(NamedTuple):
+    """A change on the time axis."""
+
+    age: int  # columns before the newest one
+    label: str
+    is_fault: bool
+
+
+class ServerBar(msgspec.Struct, frozen=True, kw_only=True):
+    node: NodeId
+    zone: str
+    state: State
+    click: str
+    busy: float | None = None  # from 0 to 1. None: it isn't measured
+    queued: int = 0
+    cpu: tuple[float, ...] = ()  # in percent, for each second of a real process
+    memory: int = 0  # in bytes
+
+
+class LoadFacts(msgspec.Struct, frozen=True, kw_only=True):
+    setting: Setting
+    columns: list[Traffic]  # oldest first
+    now: Traffic
+    marks: list[Mark]
+    servers: list[ServerBar]
+    busiest: str = ""
+    work: list[tuple[str, float]] = []  # the shares of the busiest server's work, by type of message
+    takes_clicks: bool = False
+
+    @property
+    def has_bars(self) -> bool:
+        return any(server.busy is not None for server in self.servers)
+
+
+def recent_summary(model: Model, now_ms: float) -> LoadSummary | None:
+    """Return the last seconds of the load, with the servers that are still up. None if it isn't sampled."""
+    if not model.load_samples or now_ms - model.load_samples[-1].at_ms > OUTDATED_MS:
+        return None
+    summary = traffic.summary_of(last_samples(model.load_samples, RECENT_MS))
+    up = {name for name, node in model.nodes.items() if node.state == "up"}
+    return replace(summary, servers=tuple(server for server in summary.servers if server.node in up))
+
+
+def facts_of(model: Model, now_ms: float, *, takes_clicks: bool = False) -> LoadFacts:
+    periods, end = periods_of(model, now_ms), traffic.end_of_columns(model, now_ms)
+    summary = recent_summary(model, now_ms)
+    loads = {server.node: server for server in summary.servers} if summary else {}
+    busiest = max(loads.values(), key=lambda server: (round(server.busy, 2), server.queued), default=None)
+    if summary is not None and (summary.counts.offered or summary.latencies.ended):
+        now = traffic.traffic_of(summary)
+    else:
+        now = traffic.traffic_of_quarters(traffic.last_second(model, now_ms), 1000)
+    return LoadFacts(
+        setting=periods[-1].setting,
+        columns=traffic.columns_of(model, end),
+        now=now,
+        marks=_marks(model, periods, end),
+        servers=_bars(model, loads, takes_clicks=takes_clicks),
+        busiest=busiest.node if busiest else "",
+        work=_work_of(busiest) if busiest else [],
+        takes_clicks=takes_clicks,
+    )
+
+
+def _marks(model: Model, periods: list[Period], end: int) -> list[Mark]:
+    """Return a mark for each new setting, and for each server that has died without a command."""
+    changes = [
+        (at_ms, change_between(before, after), not set(after.faults) <= set(before.faults))
+        for (_, before), (at_ms, after) in pairwise(periods)
+    ]
+    marked = {
+        _column(at_ms + late_ms) for at_ms, _, is_fault in changes if is_fault for late_ms in (0, COLUMN_MS)
+    }
+    for name, node in model.nodes.items():
+        if node.state == "down" and node.gone_ms is not None and _column(node.gone_ms) not in marked:
+            changes.append((node.gone_ms, f"{name} died", True))
+    return [Mark(max(0, end - 1 - _column(at_ms)), label, is_fault) for at_ms, label, is_fault in changes]
+
+
+def _column(at_ms: float) -> int:
+    return int(at_ms // COLUMN_MS)
+
+
+def _bars(model: Model, loads: dict[NodeId, ServerLoad], *, takes_clicks: bool) -> list[ServerBar]:
+    bars = []
+    for name, node in model.nodes.items():
+        if node.state == "left":
+            continue
+        click = click_on(name, node.state) if takes_clicks else ""
+        bar = ServerBar(node=name, zone=node.zone, state=node.state, click=click)
+        if name in loads:
+            bar = replace(bar, busy=loads[name].busy, queued=loads[name].queued)
+        if used := model.used.get(name):
+            bar = replace(bar, cpu=tuple(one.cpu for one in used), memory=used[-1].rss)
+        bars.append(bar)
+    return bars
+
+
+def _work_of(server: ServerLoad) -> list[tuple[str, float]]:
+    kinds = sorted(server.kinds.items(), key=lambda kind: -kind[1])
+    return [(kind, ms / server.work_ms) for kind, ms in kinds if ms]

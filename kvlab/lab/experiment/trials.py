@@ -1,0 +1,126 @@
+"""Trials: each setting that you have tried under load, with what it has measured.
+
+A trial leaves out its first moments, in which requests of the setting before still end. If that setting has
+left long queues, it also waits for them to drain. If they don't, its figures say so.
+"""
+
+from __future__ import annotations
+
+import math
+from typing import NamedTuple, TypeAlias
+
+from kvlab.config import ClusterConfig
+from kvlab.lab.experiment.settings import Period, Setting, periods_of
+from kvlab.lab.experiment.traffic import summary_of
+from kvlab.trace.cluster_state import Model
+from kvlab.trace.events import LoadSampled
+from kvlab.trace.request_counts import Latencies
+
+SETTLE_MS_MIN = 1000
+MEASURED_MS_MIN, MEASURED_MS_MAX = 1000, 10_000
+BACKLOG_MS = 250
+"""A queue with more work than this is a backlog."""
+SERVED_WELL = 0.98
+TRIALS_MAX = 100
+CLIENT_TIMEOUTS = 4
+"""A client without `patience` waits for this many of the cluster's timeouts."""
+
+Percentiles: TypeAlias = tuple[float | None, float | None]
+"""p50 and p99, in ms. None: too few requests were served to have it."""
+
+
+class Figures(NamedTuple):
+    """The last seconds of a setting. Shares go from 0 to 1, and are None if there was nothing to count."""
+
+    served: float
+    reads: Percentiles | None
+    writes: Percentiles | None
+    stale: float | None
+    busiest: float | None
+    has_backlog: bool  # it began with long queues, and they never drained
+
+
+class Trial(NamedTuple):
+    setting: Setting
+    since_ms: float
+    figures: Figures | None  # None until it has run long enough
+    is_running: bool
+
+
+class Trials:
+    """Remembers the trials of each cluster. A model keeps only a minute of samples, and only its own."""
+
+    def __init__(self) -> None:
+        self._earlier: tuple[Trial, ...] = ()  # of other clusters
+        self._config: ClusterConfig | None = None
+        self._shown: tuple[Trial, ...] = ()
+        self._ended: dict[tuple[Period, float], Figures | None] = {}  # with the end of each
+
+    def follow(self, config: ClusterConfig, model: Model, now_ms: float) -> tuple[Trial, ...]:
+        """Return the trials up to this moment, oldest first. Another `config` object is another cluster."""
+        if config is not self._config:
+            kept = [trial._replace(is_running=False) for trial in self._shown if trial.figures is not None]
+            self._earlier = tuple(dict.fromkeys([*self._earlier, *kept]))[-TRIALS_MAX:]
+            self._config, self._ended = config, {}
+        self._shown = tuple(self._of_cluster(model, now_ms)) if model.load_samples else ()
+        return (*(trial for trial in self._earlier if trial not in self._shown), *self._shown)
+
+    def _of_cluster(self, model: Model, now_ms: float) -> list[Trial]:
+        periods, trials = periods_of(model, now_ms), []
+        for i, period in enumerate(periods):
+            if period.setting.demand is None:
+                continue
+            before = periods[i - 1].setting
+            if period is periods[-1]:
+                trials.append(Trial(period.setting, period.since_ms, measure(model, before, period), True))
+                continue
+            key = period, periods[i + 1].since_ms
+            if self._ended.get(key) is None:
+                self._ended[key] = measure(model, before, *key)
+            if (figures := self._ended[key]) is not None:
+                trials.append(Trial(period.setting, period.since_ms, figures, False))
+        return trials
+
+
+def measure(model: Model, before: Setting, period: Period, until_ms: float = math.inf) -> Figures | None:
+    """Return the figures of a period that follows the setting `before`, or None if it was too short."""
+    own = [one for one in model.load_samples if period.since_ms < one.at_ms <= until_ms]
+    if not own:
+        return None
+    clean_ms, has_backlog = period.since_ms + _settle_ms(model, before), False
+    if _has_backlog(own[0]):
+        drained_ms = next((one.at_ms for one in own if not _has_backlog(one)), math.inf)
+        has_backlog = own[-1].at_ms < drained_ms + _settle_ms(model, period.setting) + MEASURED_MS_MIN
+        if not has_backlog:
+            clean_ms = max(clean_ms, drained_ms + _settle_ms(model, period.setting))
+    since_ms = max(clean_ms, own[-1].at_ms - MEASURED_MS_MAX)
+    measured = [one for one in own if one.since_ms >= since_ms]
+    if not measured or measured[-1].at_ms - measured[0].since_ms < MEASURED_MS_MIN:
+        return None
+    summary = summary_of(measured)
+    if summary.served_share is None:
+        return None
+    return Figures(
+        served=summary.served_share,
+        reads=_percentiles(summary.counts.reads),
+        writes=_percentiles(summary.counts.writes),
+        stale=summary.stale_share,
+        busiest=max((server.busy for server in summary.servers), default=None),
+        has_backlog=has_backlog,
+    )
+
+
+def _settle_ms(model: Model, setting: Setting) -> float:
+    """Return how long a request of this setting can last, with all its retries."""
+    if (demand := setting.demand) is None:
+        return SETTLE_MS_MIN
+    patience_ms = demand.patience or CLIENT_TIMEOUTS * model.config.timeout_ms
+    return max(SETTLE_MS_MIN, (1 + demand.retries) * patience_ms)
+
+
+def _has_backlog(sample: LoadSampled) -> bool:
+    return any(server.queued * server.service_ms > BACKLOG_MS for server in sample.servers)
+
+
+def _percentiles(latencies: Latencies) -> Percentiles | None:
+    return (latencies.percentile_ms(0.5), latencies.percentile_ms(0.99)) if latencies.ended else None
