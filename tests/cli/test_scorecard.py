@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
+from msgspec.structs import replace
 
 from kvlab import scorecard
 from kvlab.check.durability import stale_reads
@@ -124,6 +125,37 @@ def test_chapter_9_shows_the_current_card(card: dict[str, Score]) -> None:
     printed = (*scorecard.HEAD, *map(scorecard.row, rows), *LEGEND.splitlines())
     missing = [line for line in printed if line.strip() not in shown]
     assert not missing, f"{page} shows an old card: run `kvlab scorecard`, and paste its output there"
+
+
+def test_each_stage_gets_each_size_that_it_can_have_once() -> None:
+    rows = [(name, config.nodes) for name, config in scorecard.entries([1, 9, 10], 1, [2, 50])]
+    assert rows == [("1 hashmap", 1), ("9 merkle", 3), ("10 leader", 3), ("9 merkle", 50), ("10 leader", 7)]
+
+
+@pytest.mark.long
+def test_more_nodes_take_more_requests_and_data(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(scorecard, "LOAD", replace(scorecard.LOAD, ms=1000))
+    monkeypatch.setattr(SimWorld, "nodes_max", 20)  # so there is no room for one more
+    lines = CliRunner().invoke(main, ["scorecard", "1", "3", "--nodes", "5,20"]).stdout.splitlines()
+    assert lines[2:7:2] == ["on 1 node:", "on 5 nodes:", "on 20 nodes:"]
+    few, many = ([float(cell.strip("x%")) for cell in line.split()[6:9]] for line in (lines[5], lines[7]))
+    assert many[0] > 2.5 * few[0]
+    assert many[1] > 2.5 * few[1]
+    assert 0 < many[2] < few[2] / 2
+
+
+@pytest.mark.parametrize(
+    ("options", "said"),
+    [
+        ("--nodes 101", "101 is not in the range 1<=x<=100"),
+        ("--nodes 5,many", "'many' is not a valid integer"),
+        ("--nodes 5,13 --world process", "at most 12 processes, not 13"),
+    ],
+)
+def test_impossible_size_is_refused_before_the_first_row(options: str, said: str) -> None:
+    done = CliRunner().invoke(main, ["scorecard", "9", *options.split()])
+    assert (done.exit_code, done.stdout) == (2, "")
+    assert said in done.stderr
 
 
 def test_unknown_stage_is_refused() -> None:
