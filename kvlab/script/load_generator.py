@@ -12,7 +12,7 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterator
 from contextlib import AsyncExitStack
 from itertools import accumulate
 from random import Random
@@ -141,21 +141,15 @@ class LoadGenerator:
     # -- arrivals --------------------------------------------------------------------------------
 
     async def _send_requests(self, going: Callable[[], bool]) -> None:
-        world, number = self._world, 0
-        rate, rate_since_ms, at_this_rate = self.load.rate, self.since_ms, 0
-        ends_ms = self.since_ms + self.load.ms
-        due_ms = self.since_ms + self._random_gap_ms() if self.load.arrivals == "random" else self.since_ms
-        while going():
+        world, number, ends_ms = self._world, 0, self.since_ms + self.load.ms
+        rate, times = self.load.rate, self._arrival_times(self.since_ms, ends_ms)
+        due_ms = next(times, None)
+        while going() and (due_ms is not None or self.models_overload):  # utilization needs the whole time
             if self.load.rate != rate:
-                rate, rate_since_ms, at_this_rate = self.load.rate, world.at_ms(), 0
-                due_ms = rate_since_ms + self._random_gap_ms()
-            if self.load.arrivals != "random":
-                due_ms = rate_since_ms + at_this_rate * 1000 / rate
-                if (at_this_rate + 1) * 1000 > rate * round(ends_ms - rate_since_ms):
-                    due_ms = ends_ms
-            if due_ms >= ends_ms and not self.models_overload:
-                return
-            early_ms = min(due_ms, ends_ms) - world.at_ms()
+                rate = self.load.rate
+                times = self._arrival_times(world.at_ms() + 1000 / rate, ends_ms)
+                due_ms = next(times, None)
+            early_ms = (ends_ms if due_ms is None else due_ms) - world.at_ms()
             if early_ms > SAMPLE_MS:  # so a low rate doesn't delay a change or a stop
                 await world.sleep(SAMPLE_MS / 1000)
                 continue
@@ -163,15 +157,22 @@ class LoadGenerator:
                 await world.sleep(early_ms / 1000)
             elif number % BURST_MAX == 0 and world.kind == "process":  # the simulator is never late
                 await asyncio.sleep(0)
-            if due_ms >= ends_ms or not going():
+            if due_ms is None or not going():
                 return
-            number, at_this_rate = number + 1, at_this_rate + 1
+            number += 1
             await self._arrive(number, is_late=early_ms < -LATE_MS_MAX)
-            due_ms += self._random_gap_ms()
+            due_ms = next(times, None)
 
-    def _random_gap_ms(self) -> float:
-        """Return the time to the next arrival of a Poisson process."""
-        return self._gaps.expovariate(self.load.rate / 1000)
+    def _arrival_times(self, from_ms: float, to_ms: float) -> Iterator[float]:
+        """Yield when requests arrive at the current rate: evenly, or as a Poisson process."""
+        rate = self.load.rate
+        if self.load.arrivals == "random":
+            at_ms = from_ms
+            while (at_ms := at_ms + self._gaps.expovariate(rate / 1000)) < to_ms:
+                yield at_ms
+        else:
+            for i in range(rate * round(to_ms - from_ms) // 1000):
+                yield from_ms + i * 1000 / rate
 
     async def _arrive(self, number: int, *, is_late: bool) -> None:
         """Start the client of one request."""
