@@ -12,6 +12,9 @@ from kvlab.trace.cluster_state import Model
 DATA_LOSS = "data loss"
 """What no promise covers: a second lost disk, a damaged value, or a hint that has expired."""
 
+BACKLOG_MS = 100.0
+"""A queue that takes this long is an overload, from which the servers need time to recover."""
+
 _OF_COMMANDS: dict[type[commands.Command], tuple[str, ...]] = {
     commands.LoseMessage: (Fault.LOSS,),
     commands.LoseOne: (Fault.LOSS,),
@@ -31,7 +34,7 @@ _ENDS = (e.Partitioned, e.LinkChanged, e.NodeResumed, e.MembersChanged, e.RingCh
 
 EVENTS = frozenset(
     (*_ENDS, e.NodeKilled, e.NodeDied, e.NodePaused, e.NodeLeft, e.ClockSkewed, e.Believed, e.Hinted)
-)
+) | {e.LoadSampled, e.MessageDropped}
 """Those that `note_event` looks at."""
 
 
@@ -46,6 +49,7 @@ class FaultLog:
         self.holds_messages = False
         """Whether a command may still keep messages back."""
         self._durable = durable
+        self._is_overloaded = False  # at the last sample
 
     def note_command(self, command: commands.Command, at_ms: float, *, had_data: bool = True) -> None:
         """`had_data` is about the node that a `restart` has started."""
@@ -60,7 +64,7 @@ class FaultLog:
                 self._add(at_ms, Fault.RESTART)
 
     def note_event(self, event: e.AnyEvent) -> None:
-        if isinstance(event, _ENDS) and self.faults:
+        if isinstance(event, _ENDS) and self.last_ms > -inf:
             self.last_ms = event.at_ms
         match event:
             case e.Partitioned() if len(event.groups) > 1:
@@ -81,6 +85,17 @@ class FaultLog:
                 self._add(event.at_ms, DATA_LOSS)
             case e.Believed(belief="suspect" | "failed"):
                 self.note_timeout(event.at_ms)
+            case e.MessageDropped(why="queue full"):
+                self._add(event.at_ms, Fault.LOSS)
+            case e.LoadSampled(servers=servers):
+                self._is_overloaded = any(one.queued * one.service_ms >= BACKLOG_MS for one in servers)
+                if self._is_overloaded:
+                    self._add(event.at_ms, Fault.DELAY)
+
+    def note_slow_messages(self) -> None:
+        """Note that queues or distances delay messages all the time. That is no fault to recover from."""
+        if Fault.DELAY not in self.faults:
+            self.faults.insert(0, Fault.DELAY)
 
     def note_timeout(self, at_ms: float) -> None:
         """Note that a server has waited in vain. If no fault explains that, the machine was too slow."""
@@ -109,7 +124,7 @@ class FaultLog:
         if model.phase or model.restarting:
             return Fault.CHANGE
         of_links = [fault for link in model.links.values() for fault in _of_a_link(link)]
-        return next(iter(of_links), Fault.DELAY if self.holds_messages else "")
+        return next(iter(of_links), Fault.DELAY if self.holds_messages or self._is_overloaded else "")
 
 
 def _of_a_link(link: e.LinkChanged) -> list[str]:

@@ -70,6 +70,10 @@ class MonitoredSession(ScriptSession):
     def _contract(self) -> Contract:
         return self._contract_for(self.world.config)
 
+    @property
+    def _has_slow_messages(self) -> bool:
+        return self.world.has_service_time or self.world.config.zone_delay_ms > 0
+
     # -- the history -------------------------------------------------------------------------------
 
     async def _do(self, command: Command, at_ms: float, line: int) -> Step:
@@ -185,6 +189,8 @@ class MonitoredSession(ScriptSession):
         r: int | None,
     ) -> None:
         config, faults, now_ms = self.world.config, self._faults, self.world.at_ms()
+        if self._has_slow_messages:
+            faults.note_slow_messages()
         ongoing, recovered_ms = faults.ongoing(self._model), now_ms - self._contract.recovery_ms
         is_calm = not ongoing and faults.last_ms < recovered_ms
         is_old = write.operation.end_ms < recovered_ms
@@ -239,6 +245,7 @@ class MonitoredSession(ScriptSession):
         is_recent = self._is_real and read.end_ms <= missed.end_ms + LATE_EVENTS_MS
         is_reported = not is_recent or (traced is not None and _was_ignored(traced))
         is_delayed = any(link.loss < 1 for link in model.links.values()) or self._faults.holds_messages
+        is_delayed |= self._has_slow_messages and not is_settled
         is_paused = any(node.state in ("paused", "starting") for node in model.nodes.values())
         if is_delayed or is_paused or not is_reported or not all(copy.known for copy in copies):
             return False

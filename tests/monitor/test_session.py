@@ -8,10 +8,14 @@ from msgspec.structs import replace
 from kvlab.design.loader import declared
 from kvlab.lab.captions.anomalies import wrong_answer
 from kvlab.lab.drivers.base import Run
+from kvlab.monitor.fault_log import FaultLog
 from kvlab.monitor.key_history import WRITES_MAX
 from kvlab.monitor.sentences import counts
 from kvlab.script.parse import parse_line
 from kvlab.trace import events as e
+from kvlab.trace.cluster_state import Model
+from kvlab.trace.request_counts import RequestCounts
+from kvlab.world import service_queue
 from kvlab.world.process.supervisor import ProcessWorld
 from tests.lab.headless_lab import Reader
 from tests.lab.sample_events import config
@@ -327,3 +331,32 @@ def test_a_write_after_a_long_calm_still_gets_time_to_spread(tmp_path):
     sentence, tally = played(saved(tmp_path, 5, *edit, name="mine.py"), "wait 40s", MILK, f"{READ} as ben")
     assert sentence.endswith("Your file may take time to catch up.")
     assert (tally.old, tally.lost) == (1, 0)
+
+
+@pytest.mark.long
+def test_an_overload_excuses_a_store_that_needs_fast_messages(monkeypatch):
+    monkeypatch.setattr(service_queue, "QUEUE_MAX", 60)
+    with Reader(declared("docs/designs/primary_backup.py"), service_ms=5, timeout_ms=250) as reader:
+        found = []
+        reader.run.watchers.append(lambda event: isinstance(event, e.AnomalyFound) and found.append(event))
+        reader.do("load 300/s for 1s keys=30 arrivals=random patience=100ms retries=1")
+        reader.do("load 50/s for 2s keys=30")
+    assert {anomaly.excuse for anomaly in found} == {"fault"}
+
+
+def test_an_overload_is_a_fault_until_the_queues_are_short():
+    def sample(at_ms, queued):
+        server = e.ServerSample("n1", 5, 250, queued, dropped=0, abandoned_ms=0, kinds={}, keys=())
+        return e.LoadSampled(at_ms, "", at_ms - 250, 5, RequestCounts(), (server,))
+
+    faults, model = FaultLog(durable=False), Model(config(5))
+    faults.note_event(sample(250, queued=20))
+    assert faults.ongoing(model) == "delay"
+    faults.note_event(e.MessageDropped(300, "n2", "n2.0.1", "n1", "Keep", "queue full", ""))
+    faults.note_event(sample(500, queued=19))
+    assert (faults.ongoing(model), faults.faults, faults.last_ms) == ("", ["delay", "loss"], 300)
+
+
+@pytest.mark.long
+def test_a_service_time_is_no_excuse_for_a_wrong_store(tmp_path):
+    assert said(saved(tmp_path, *READS_ONE), *STALE, service_ms=5).endswith("broke its promise.")
