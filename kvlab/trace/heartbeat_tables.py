@@ -90,6 +90,8 @@ class Tables(msgspec.Struct):
 
     def note_arrived(self, sent: e.Sent, at_ms: float) -> None:
         """Merge the message into its receiver's table, unless it's an answer that comes too late."""
+        if len(sent.rows) == 1:  # in a large cluster, events have only the sender's own row
+            return
         if sent.answers:
             asked_ms = self.asked_ms.get(sent.to, {}).pop(sent.answers, None)
             if asked_ms is None or at_ms - asked_ms > self.timeout_ms:

@@ -22,7 +22,7 @@ from kvlab.copies import Context, Copy, Item, Key, Siblings, Version
 from kvlab.core.store import Store
 from kvlab.env import Work
 from kvlab.errors import KvlabError, OperationError, Outcome, OwnCodeFailed
-from kvlab.messages import Frame, Gossip, Gossiped, NodeId, OpId, Write, kind
+from kvlab.messages import Frame, Gossip, Gossiped, NodeId, OpId, Row, Write, kind
 from kvlab.trace import events
 from kvlab.trace.events import LISTS, PREVIEW, AnyEvent, cut_write, preview
 from kvlab.world.raft_message_summary import RAFT_KINDS, described
@@ -32,6 +32,8 @@ T = TypeVar("T")
 
 ALWAYS = frozenset({events.Overwritten, events.RoleChanged, events.Said})
 """Events that a node makes even if nothing watches it."""
+TABLE_ROWS_MAX = 12
+"""Members whose heartbeat table an event has in full. With a hundred, tables would fill the lab's memory."""
 NO_OP = OpId("")
 current_op: ContextVar[OpId] = ContextVar("current_op", default=NO_OP)
 """The client operation that the running code works for. Tasks and timers inherit it."""
@@ -102,7 +104,7 @@ class Observer:
         if sent.kind in RAFT_KINDS:
             return replace(sent, raft=described(message), copies=len(getattr(message, "entries", ())))
         if type(message) is Gossip or type(message) is Gossiped:
-            return replace(sent, rows=message.rows)
+            return replace(sent, rows=_rows_shown(message.rows))
         return sent
 
     def note_own_answer(self, reply: object) -> None:
@@ -242,6 +244,12 @@ def _carried(message: object) -> tuple[bytes, ...] | None:
     """Return the values of the one copy in a message, or None if it has no place for one."""
     copy = getattr(message, "copy", getattr(message, "item", ...))
     return None if copy is ... else preview(values_of(copy))
+
+
+def _rows_shown(rows: tuple[Row, ...]) -> tuple[Row, ...]:
+    """Shorten the heartbeat table of a large cluster to the sender's own row."""
+    is_large = len(rows) > TABLE_ROWS_MAX and sum(not row.left for row in rows) > TABLE_ROWS_MAX
+    return rows[:1] if is_large else rows
 
 
 def _cut(copy: Copy) -> Copy | None:

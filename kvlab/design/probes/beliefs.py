@@ -19,6 +19,8 @@ SIMULATED_MS = 100
 """The time between two questions in the simulator."""
 AWAKE_MS, ASLEEP_MS = 250, 1000
 """The same for a real node that gets messages or wakes up by itself, and for one that doesn't."""
+PEERS_MAX = 12
+"""With this many peers, questions around each message would take far longer than the design's own work."""
 NO_SENDER = NodeId("")
 
 
@@ -30,17 +32,18 @@ class BeliefProbe:
         self._reported: dict[NodeId, str] = {}
         self._due_ms, self._is_stuck = 0.0, False
         self._timer: asyncio.TimerHandle | None = None
-        self.follows_messages = host.simulated
+        self._has_few_peers = len(peers) < PEERS_MAX
+        self.follows_messages = host.simulated and self._has_few_peers
         """Whether to ask before and after each message. A real node does while it doubts a peer."""
 
     async def run(self) -> None:
         while self._host.simulated:
             self.ask()
-            await self._host.sleep(SIMULATED_MS)
+            await self._host.sleep(SIMULATED_MS if self._has_few_peers else AWAKE_MS)
         self._ask_and_set_timer()
 
     def ask_if_due(self) -> None:
-        if self._host.at_ms() >= self._due_ms:
+        if not self._host.simulated and self._host.at_ms() >= self._due_ms:
             self._ask_and_set_timer()
 
     def _ask_and_set_timer(self) -> None:
@@ -59,7 +62,8 @@ class BeliefProbe:
             if belief != self._reported.get(peer):
                 self._host.note(Believed, peer, belief, told_by)
         self._reported = beliefs
-        self.follows_messages = self._host.simulated or "failed" in beliefs.values()
+        if not self._host.simulated:
+            self.follows_messages = "failed" in beliefs.values()
 
     def _beliefs(self) -> dict[NodeId, str]:
         return {peer: self._about(peer) for peer in self._peers}

@@ -13,7 +13,7 @@ from kvlab.design.previews import in_detail
 from kvlab.design.probes.beliefs import BeliefProbe
 from kvlab.design.probes.calls import Heard, ProbedCalls
 from kvlab.design.probes.checksums import ChecksumProbe
-from kvlab.design.probes.placement import report_placement
+from kvlab.design.probes.placement import is_asked, report_placement
 from kvlab.design.probes.saved_rows import SavedRowsProbe
 from kvlab.env import Change
 from kvlab.messages import Frame, NodeId
@@ -63,9 +63,9 @@ class ProbedHost(NodeHost):
         self._rows.begin(2 * DISK_EVENTS_MAX)
 
     async def _follow_placement(self) -> None:
-        if self.stage.places and not await report_placement(self):
-            return
         members = tuple(member.node for member in self.ring.members)
+        if self.stage.places and is_asked(self.me, members) and not await report_placement(self):
+            return
         self._checksums = ChecksumProbe(
             self, self._values, self.placed if self.stage.places else lambda _: members
         )
