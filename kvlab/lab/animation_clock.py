@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Iterator
+from contextlib import contextmanager
 from math import inf
 
 from kvlab.lab.drivers.base import Driver
@@ -61,10 +63,11 @@ class Player:
     def tick(self, elapsed_s: float) -> bool:
         """Let this many seconds pass for the cluster and its film. Returns whether the picture changes."""
         driver, replay = self.driver, self.driver.mode == "replay"
-        running, changed = not driver.paused, False
+        running, changed, slowdown = not driver.paused, False, driver.slowdown
         waits = replay and (self.playing or self.replay is not None)  # a recording can, and a cluster can't
         if not waits:
             changed = self._run(elapsed_s) and (replay or not running)  # then the header shows the time
+            changed |= driver.slowdown != slowdown
         self._unread_s += elapsed_s
         due = not self.film.crowded or self._unread_s >= CROWD_S or driver.paused
         if running and due and driver.timeline is self._log and self._log.at >= self.film.place:
@@ -95,9 +98,19 @@ class Player:
         self._unread_s = 0.0
         self.film.read(self._log, self._log.at)
 
+    def catch_up(self) -> None:
+        """Give a simulator that lags behind some more time. The film follows at the next tick."""
+        with self._stopping_at_errors():
+            self.driver.catch_up()
+
     def _run(self, elapsed_s: float) -> bool:
-        try:
+        with self._stopping_at_errors():
             return self.driver.tick(elapsed_s)
+
+    @contextmanager
+    def _stopping_at_errors(self) -> Iterator[None]:
+        try:
+            yield
         except Exception as error:  # a bug in a stage must not end the lab
             self.driver.pause()
             raise SimulationStopped(f"The simulation stopped: {type(error).__name__}: {error}") from error

@@ -18,6 +18,7 @@ from textual.binding import Binding, BindingType
 from textual.widget import Widget
 
 from kvlab import stages
+from kvlab.lab.animation_clock import SimulationStopped
 from kvlab.lab.drawing.theme import BACKGROUND, TEXT
 from kvlab.lab.input_controller import Controls
 from kvlab.lab.picture.animation import GLANCE_S
@@ -34,6 +35,10 @@ DRAWING_SHARE = 0.05
 """Share of the time for drawing news from the cluster. Slow motion and keys are drawn at once."""
 REST_S_MAX = 0.25
 """Seconds without a new picture, at most."""
+CATCH_UP_GAP_S = 0.002
+"""Seconds between two turns of a simulator that lags behind. In that gap, a key can reach the pane."""
+KEY_S = 0.05
+"""Seconds after a key in which the simulator gets no such turns, so its picture reaches the terminal."""
 
 
 async def _keys_taken(widget: Widget) -> None:
@@ -70,7 +75,8 @@ class ClusterPane(Widget, can_focus=True):
         self._canvas, self._line = LabCanvas(), CommandLine()
         self._drawn = 0  # events
         self._ticked_s = time.monotonic()
-        self._rests_until_s = self._drawn_s = 0.0
+        self._rests_until_s = self._drawn_s = self._pressed_s = 0.0
+        self._is_catching_up = False
         controls.handlers |= {
             "command": self._line.open,
             "save": lambda: self._line.open("save "),
@@ -119,6 +125,23 @@ class ClusterPane(Widget, can_focus=True):
             self.draw()
             took_s = time.monotonic() - now_s
             self._rests_until_s = now_s + min(took_s / DRAWING_SHARE, REST_S_MAX)
+        self._catch_up_soon()
+
+    def _catch_up_soon(self) -> None:
+        """Give the time between two ticks to a simulator that lags behind."""
+        if self.controls.driver.lags and not self._is_catching_up:
+            self._is_catching_up = True
+            self.set_timer(CATCH_UP_GAP_S, self._catch_up)
+
+    def _catch_up(self) -> None:
+        self._is_catching_up = False
+        if time.monotonic() < self._pressed_s + KEY_S:
+            return
+        try:
+            self.controls.runner.player.catch_up()
+        except SimulationStopped as error:
+            self.controls.say(str(error))
+        self._catch_up_soon()
 
     def draw(self) -> None:
         """Draw the lab now, unless the pane is hidden."""
@@ -146,6 +169,7 @@ class ClusterPane(Widget, can_focus=True):
 
     def on_key(self, event: ui.Key) -> None:
         """Take the lab's keys. The others go on to the screen."""
+        self._pressed_s = time.monotonic()
         if self._line.display and self.app.focused is self._line and not self._typed_before(event):
             return
         if self.controls.press(event.key, event.character or ""):

@@ -17,6 +17,7 @@ Memory is bounded: the last 200 operations with at most 500 events each, 64 item
 
 from __future__ import annotations
 
+import re
 from collections import deque
 from collections.abc import Callable, Iterator
 from typing import Any, ClassVar, Literal, TypeAlias, TypeVar
@@ -44,6 +45,8 @@ ITEMS_MAX = 64
 LINES_MAX = 500
 IN_FLIGHT_MAX = 2000
 FORGOTTEN_MAX = 2000
+LOAD_OP = re.compile(r"load\d+\.")
+"""How the name of an operation begins if a load has chosen it, such as `load1.57`."""
 REPAIR_NEWS_MS = 3000.0
 """For this long, news of a repair stays, even if nodes find out that another one is alive again."""
 DROPPED_MAX = 100
@@ -315,10 +318,19 @@ class Model:
         elif sent.kind in ("Appended", "Followed") and said.index > node.matched.get(sent.node, 0):
             self._change(sent.to, matched={**node.matched, sent.node: said.index})
 
-    def _operation(self, op: OpId, at_ms: float) -> TracedOperation | None:
-        """Return the operation. Create it if it's new, but not if it was dropped."""
+    def _operation(self, op: OpId, event: e.AnyEvent) -> TracedOperation | None:
+        """Return the operation. Create it if it's new, but not if it was dropped.
+
+        A load's messages can wait in queues for longer than `_forgotten` lasts. In the simulator, no event
+        comes before its operation's start, so such a message is known to be late.
+        """
         if op not in self.operations and op not in self._forgotten:
-            self.operations[op] = TracedOperation(op, at_ms, NodeId(op.split(".")[0]))
+            via = NodeId(op.split(".")[0])
+            if LOAD_OP.match(op):  # its name doesn't say which node coordinates it
+                if type(event) is not e.OpStarted and not self.has_processes:
+                    return None
+                via = event.node
+            self.operations[op] = TracedOperation(op, event.at_ms, via)
             if len(self.operations) > OPERATIONS_MAX:
                 oldest = next(iter(self.operations))
                 del self.operations[oldest]
@@ -327,7 +339,7 @@ class Model:
 
     def _belongs(self, op: OpId, event: e.AnyEvent) -> None:
         """Add the event to its operation."""
-        operation = self.operations.get(op) or self._operation(op, event.at_ms)
+        operation = self.operations.get(op) or self._operation(op, event)
         if operation is None:
             return
         if type(event) is e.AnsweredItself:
@@ -363,7 +375,7 @@ class Model:
     def _anomaly_found(self, event: e.AnomalyFound) -> None:
         """A real node's events may come after its answer, so this may be the first news of the read."""
         self.tally.count_anomaly(event)
-        if (operation := self._operation(event.request, event.at_ms)) is not None:
+        if (operation := self._operation(event.request, event)) is not None:
             operation.anomaly = event
 
     def _believed(self, event: e.Believed) -> None:

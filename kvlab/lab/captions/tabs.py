@@ -24,6 +24,7 @@ REASONS = {
     "no connection": "no node listens there",
     "receiver down": "the receiver is dead",
     "buffer full": "too much is waiting to be sent",
+    "queue full": "the receiver's queue is full",
     "by hand": "you lost it",
 }
 """Why a message never arrives, in words."""

@@ -79,6 +79,7 @@ class Moment(msgspec.Struct, frozen=True, kw_only=True):
     steps: int = 0
     again: int | None = None  # steps repeated so far, while a branch is made
     speed: float = 1.0
+    slowdown: float = 1.0  # time passes this many times slower than that, because the machine can't keep up
 
     @property
     def badge(self) -> str:
@@ -91,6 +92,8 @@ class Moment(msgspec.Struct, frozen=True, kw_only=True):
                 return f"SIM again {self.again} of {self.step}, Esc: stop"
             case "sim" if self.in_past:
                 return f"SIM step {self.step} of {self.steps}"
+            case "sim" if self.slowdown > 1 and not self.paused:
+                return f"simulated{speed}, {self.slowdown:.{1 if self.slowdown < 10 else 0}f}x too slow"
             case "sim":
                 return f"SIM step {self.steps}{speed} PAUSED" if self.paused else f"simulated{speed}"
             case "replay":

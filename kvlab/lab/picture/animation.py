@@ -22,7 +22,7 @@ from kvlab.lab.picture.pace import CROWD, FAULTS, WALK_S, Pace
 from kvlab.messages import NodeId
 from kvlab.stage import Stage
 from kvlab.trace import events as e
-from kvlab.trace.cluster_state import ITEMS_MAX, Model, TracedNode
+from kvlab.trace.cluster_state import ITEMS_MAX, LOAD_OP, Model, TracedNode
 from kvlab.trace.operation import TracedOperation
 
 SORT_S = 0.1
@@ -393,6 +393,8 @@ class Film:
 
     def _is_news(self, event: e.AnyEvent, led: bool) -> bool:
         match event:
+            case e.OpEnded() if LOAD_OP.match(event.op):  # it may have waited long in a queue
+                return self.crowded
             case e.Shown() | e.Placed() | e.Updated() | e.Believed() if self.stage.calls:
                 return self._is_news_of_a_design(event)
             case e.Hinted():
@@ -433,4 +435,4 @@ def _is_routine(shown: e.AnyEvent | Flight, model: Model) -> bool:
         return not shown.op or shown.kind in model.heartbeats
     if isinstance(shown, e.Exchanged):
         return not shown.keys and model.shown.what != "trees"
-    return isinstance(shown, e.Used | e.TimerSet)
+    return isinstance(shown, e.Used | e.TimerSet | e.LoadSampled)

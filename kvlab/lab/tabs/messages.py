@@ -45,7 +45,10 @@ def _in_flight(view: View) -> str:
     rows, beats = view.wire_shown, _hidden(view)
     order = ", oldest first" if len(rows) > 1 else ""
     hidden = f"   {counted(beats, 'heartbeat')} hidden" if beats else ""
-    return f"IN FLIGHT {sum(row.copies for row in rows)}{order}{hidden}"
+    samples = view.model.load_samples
+    omits_queues = view.moment.kind == "sim" and not view.moment.in_past and samples and samples[-1].servers
+    queued = "   without those in queues" if omits_queues else ""
+    return f"IN FLIGHT {sum(row.copies for row in rows)}{order}{hidden}{queued}"
 
 
 def _hidden(view: View) -> int:
