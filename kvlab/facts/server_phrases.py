@@ -29,3 +29,14 @@ def they(nodes: Iterable[str], one: str, many: str) -> str:
 
 def them(nodes: Iterable[str]) -> str:
     return "it" if len(set(nodes)) == 1 else "them"
+
+
+def in_ranges(nodes: Iterable[str]) -> str:
+    """Return `n1 n2 n7`. Beyond NAMES_MAX neighbors, name only the first and the last: `n1-n50 n57`."""
+    runs: list[list[str]] = []
+    for node in nodes:
+        if runs and number_of(runs[-1][-1]) + 1 == number_of(node):
+            runs[-1].append(node)
+        else:
+            runs.append([node])
+    return " ".join(f"{run[0]}-{run[-1]}" if len(run) > NAMES_MAX else " ".join(run) for run in runs)

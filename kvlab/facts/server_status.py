@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+from collections import Counter
+from collections.abc import Mapping
+from typing import NamedTuple
+
 import msgspec
 
 from kvlab import stages
@@ -49,24 +53,48 @@ class Server(msgspec.Struct, frozen=True, kw_only=True):
 
 def servers_of(model: Model, copies: KeyCopies) -> tuple[Server, ...]:
     """Return all servers but those that have left, with what each has of this key."""
-    return tuple(server_of(model, copies, node) for node in _members(model))
+    cluster = _Cluster.of(model)
+    return tuple(_server(model, copies, node, cluster) for node in _members(model))
 
 
 def server_of(model: Model, copies: KeyCopies, node: TracedNode) -> Server:
     """Return one server, with what it has of this key."""
-    name, had, members = node.node, model.had.get(node.node, Holdings()), _members(model)
+    return _server(model, copies, node, _Cluster.of(model))
+
+
+class _Cluster(NamedTuple):
+    """What all servers have in common. With a hundred, it's too slow to work that out for each."""
+
+    size: int
+    zones: set[str]
+    sides: dict[NodeId, int]
+    shares: Mapping[NodeId, float]
+    slow_links: Counter[NodeId]  # by sender
+
+    @classmethod
+    def of(cls, model: Model) -> _Cluster:
+        members = _members(model)
+        return cls(
+            len(members),
+            {node.zone for node in members},
+            {name: side for side, group in enumerate(model.groups) for name in group},
+            shares_of(model.ring) if stages.find(model.config.stage).ring else {},
+            Counter(link.node for link in model.links.values() if link.delay_ms),
+        )
+
+
+def _server(model: Model, copies: KeyCopies, node: TracedNode, cluster: _Cluster) -> Server:
+    name, had = node.node, model.had.get(node.node, Holdings())
     own = (one for one in copies.stored if one.node == name and one.owner is None)
     mine = next(own, StoredCopy(name, 0, ()))
     if name in model.had:
         mine = StoredCopy(name, mine.place, (), standing="down")
-    shares = shares_of(model.ring) if stages.find(model.config.stage).ring else {}
-    slow = [link for link in model.links.values() if link.node == name and link.delay_ms]
     return Server(
         node=node,
         name=name,
         state=node.state,
-        side=_side(model, name),
-        zone=node.zone if any(other.zone != node.zone for other in members) else "",
+        side=cluster.sides.get(name, len(model.groups)),
+        zone=node.zone if cluster.zones - {node.zone} else "",
         replica=name in copies.replicas or not copies.replicas,
         values=mine.values,
         copy=mine.copy,
@@ -80,8 +108,8 @@ def server_of(model: Model, copies: KeyCopies, node: TracedNode) -> Server:
         had_keys=had.keys,
         had_hints=tuple(had.hints.values()),
         items=tuple(model.items.get(name, {}).items()),
-        share=shares.get(name, 0.0),
-        slow=0 < len(slow) == len(members) - 1,
+        share=cluster.shares.get(name, 0.0),
+        slow=0 < cluster.slow_links[name] == cluster.size - 1,
     )
 
 
@@ -92,7 +120,3 @@ def _members(model: Model) -> list[TracedNode]:
 def cut_cables(model: Model) -> frozenset[frozenset[NodeId]]:
     """Return the pairs of servers whose link loses every message. A partition isn't among them."""
     return frozenset(frozenset(pair) for pair, link in model.links.items() if link.loss >= 1)
-
-
-def _side(model: Model, name: NodeId) -> int:
-    return next((i for i, group in enumerate(model.groups) if name in group), len(model.groups))

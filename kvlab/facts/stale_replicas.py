@@ -178,7 +178,9 @@ def _own_copies(model: Model, key: Key, replicas: tuple[NodeId, ...]) -> Iterato
     """Yield the replicas in order, then the others that have a copy. Without a ring, yield every node."""
     places = {replica: place for place, replica in enumerate(replicas, start=1)}
     there = [name for name, node in model.nodes.items() if node.state != "left"]
-    for name in sorted(there, key=lambda name: places.get(name, len(there))):
+    if places:  # in a large cluster, most nodes have nothing to do with the key
+        there = [name for name in there if name in places or _may_have(model, name, key)]
+    for name in sorted(there, key=lambda name: places.get(name, len(places) + 1)):
         one, held = StoredCopy(name, places.get(name, 0), ()), model.holdings(name)
         if name not in model.had or model.config.durable:
             one.values, one.copy = held.values(key), held.copies.get(key)
@@ -187,6 +189,10 @@ def _own_copies(model: Model, key: Key, replicas: tuple[NodeId, ...]) -> Iterato
             one.known = held.complete or not one.nothing
         if one.place or not places or not one.nothing:
             yield one
+
+
+def _may_have(model: Model, name: NodeId, key: Key) -> bool:
+    return name in model.had or key in model.items.get(name, ()) or key in model.copies.get(name, ())
 
 
 def _hints(model: Model, key: Key) -> Iterator[StoredCopy]:

@@ -9,6 +9,11 @@ from collections.abc import Sequence
 from typing import Protocol
 
 from kvlab.errors import UserError
+from kvlab.facts.large_cluster import is_large, spelled
+from kvlab.lab.drawing.format_values import fit
+
+NUMBERS_COLUMNS = 30
+"""The room for the nodes of a large cluster. What you type must still fit behind them."""
 
 
 class Prompt(Protocol):
@@ -57,6 +62,8 @@ class NumberPrompt:
     def __init__(self, verb: str, names: Sequence[str], asks: str = "which node") -> None:
         self.verb, self.names, self.asks = verb, names, asks
         self.numbers = " ".join(name.removeprefix("n") for name in names)
+        if is_large(names) and asks == "which node":
+            self.numbers = fit(spelled(names, names).replace("n", ""), NUMBERS_COLUMNS)
         self.typed = ""
 
     @property
@@ -137,7 +144,11 @@ class SidesPrompt:
             keys = f"{self._number.typed}: a digit, or Enter"
         else:
             keys = "Enter cuts" if self._has_two_sides else "a number moves a node"
-        return f"cut {self.sides}   ({keys}, Esc: none)"
+        sides = self.sides
+        if is_large(self.names):
+            left, right = (spelled(side.split(), self.names) for side in sides.split("|"))
+            sides = f"{fit(left, NUMBERS_COLUMNS // 2)} | {fit(right, NUMBERS_COLUMNS // 2)}".strip()
+        return f"cut {sides}   ({keys}, Esc: none)"
 
     def takes(self, key: str, character: str = "") -> bool:
         return self._number.takes(key)

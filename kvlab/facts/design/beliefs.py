@@ -41,11 +41,9 @@ class Beliefs(msgspec.Struct, frozen=True):
 
     def doubted(self) -> list[NodeId]:
         """Return the servers that are down, or that some server believes dead."""
-        return [
-            name
-            for name, node in self.nodes.items()
-            if node.state == "down" or self.believing(name, "failed")
-        ]
+        running = (node for node in self.nodes.values() if node.state == "up")
+        accused = {peer for node in running for peer, belief in node.beliefs.items() if belief == "failed"}
+        return [name for name, node in self.nodes.items() if node.state == "down" or name in accused]
 
 
 def beliefs_of(model: Model) -> Beliefs:

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from kvlab.copies import Key
-from kvlab.errors import listed
 from kvlab.facts.design.beliefs import Beliefs
 from kvlab.facts.design.placement import ExtraCopies, Placement
 from kvlab.facts.design.repair import ReplicaRepair
 from kvlab.facts.design.versions import SavedVersions
+from kvlab.facts.large_cluster import listed_or_counted, percent
 from kvlab.facts.message_labels import shown
 from kvlab.facts.quorum_overlap import Group, Overlap
 from kvlab.facts.server_phrases import names, they
@@ -24,7 +24,7 @@ def seconds(ms: float) -> str:
 
 
 def of_replicas(key: Key, replicas: tuple[NodeId, ...]) -> str:
-    return f"Your code puts {shown(key)} on {listed(replicas)}." if replicas else ""
+    return f"Your code puts {shown(key)} on {listed_or_counted(replicas)}." if replicas else ""
 
 
 def of_placement(placement: Placement, members: list[NodeId]) -> str:
@@ -41,7 +41,7 @@ def of_placement(placement: Placement, members: list[NodeId]) -> str:
             f"With the new members, {moved / total:.0%} of the copies of {SAMPLE} belong on another server."
         )
     shares = [sample.copies[name] / len(sample.keys) for name in members]
-    return f"Of {SAMPLE}, a server gets {min(shares):.0%} to {max(shares):.0%}."
+    return f"Of {SAMPLE}, a server gets {percent(min(shares), members)} to {percent(max(shares), members)}."
 
 
 def of_answers(group: Group) -> str:

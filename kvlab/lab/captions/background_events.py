@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from kvlab.config_check import waits_for_disk
 from kvlab.copies import Key
+from kvlab.facts.large_cluster import is_large
 from kvlab.facts.ring import last_moves
 from kvlab.facts.server_phrases import names, they
 from kvlab.facts.stale_replicas import copies_of, replicas_of, values_on
@@ -220,7 +221,8 @@ def _cut(film: Film) -> str:
         return f"The network is cut into {len(model.groups)} parts, and no message gets from one to another."
     if model.groups:
         small, large = sorted(model.groups, key=len)
-        return f"The network is cut: no message gets from {names(small)} to {names(large)}, or back."
+        others = f"the other {len(large)}" if is_large(model.nodes) else names(large)
+        return f"The network is cut: no message gets from {names(small)} to {others}, or back."
     stored = {name: set(values_on(model, name, film.key)) for name in _having(film)}
     if len({frozenset(values) for values in stored.values()}) > 1:
         odd = min(stored, key=lambda name: list(stored.values()).count(stored[name]))

@@ -9,6 +9,7 @@ from kvlab import stages
 from kvlab.copies import Dot, Siblings, Version
 from kvlab.core import clocks
 from kvlab.errors import listed
+from kvlab.facts.large_cluster import listed_or_counted
 from kvlab.facts.stale_replicas import KeyCopies, StoredCopy, merged
 from kvlab.lab.drawing.format_values import printable
 from kvlab.messages import NodeId
@@ -40,7 +41,7 @@ def verdict(model: Model, copies: KeyCopies) -> list[Remark]:
     for one in compared:
         if why := _behind(model, one, copies):
             behind.setdefault(why, []).append(one.node)
-    said = [Remark(f"{listed(of)} {_be(of)} behind: {why}.", True) for why, of in behind.items()]
+    said = [Remark(f"{listed_or_counted(of)} {_be(of)} behind: {why}.", True) for why, of in behind.items()]
     return (said or [_none_behind(compared, copies)]) + _about_siblings(compared) + unknown
 
 
@@ -60,9 +61,11 @@ def _in_stores(compared: list[StoredCopy]) -> Remark:
         return Remark("The stores have different values.", True)
     values = [_value(value) for value in having[0].values]
     what = f"The siblings {listed(values)} are" if len(values) > 1 else f"{values[0]} is"
-    text = f"{what} in the store of {listed([one.node for one in having])}."
+    text = f"{what} in the store of {listed_or_counted([one.node for one in having])}."
     lacking = [one.node for one in compared if one.place and not one.values]
-    return Remark(f"{text} The key also belongs on {listed(lacking)}.", True) if lacking else Remark(text)
+    if lacking:
+        return Remark(f"{text} The key also belongs on {listed_or_counted(lacking)}.", True)
+    return Remark(text)
 
 
 def _none_behind(compared: list[StoredCopy], copies: KeyCopies) -> Remark:
@@ -77,7 +80,9 @@ def _none_behind(compared: list[StoredCopy], copies: KeyCopies) -> Remark:
         return Remark("The copies have the same writes, but a value has expired on only some of them.", True)
     if _unknown(copies):  # there may be more copies, so don't count them
         nodes = [one.node for one in compared]
-        return Remark(f"{listed(nodes)} {'has a copy' if len(nodes) == 1 else 'have equal copies'}.")
+        return Remark(
+            f"{listed_or_counted(nodes)} {'has a copy' if len(nodes) == 1 else 'have equal copies'}."
+        )
     few = {1: "Only one replica that runs has reported a copy.", 2: "Both copies are equal."}
     return Remark(few.get(len(compared), f"All {len(compared)} copies are equal."))
 
@@ -119,7 +124,7 @@ def _about_unknown(model: Model, copies: KeyCopies) -> list[Remark]:
     """Name the running nodes that may have a copy: one that they haven't reported, or that we forgot."""
     if not (nodes := _unknown(copies)):
         return []
-    text = f"The lab doesn't know what {listed(nodes)} {'has' if len(nodes) == 1 else 'have'}."
+    text = f"The lab doesn't know what {listed_or_counted(nodes)} {'has' if len(nodes) == 1 else 'have'}."
     if any(model.nodes[name].keys + model.nodes[name].tombstones > ITEMS_MAX for name in nodes):
         text += f" It remembers at most {ITEMS_MAX} keys of each node."
     return [Remark(text, True)]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from kvlab.copies import Key
 from kvlab.errors import listed
+from kvlab.facts.large_cluster import percent
 from kvlab.facts.ring import Moves, last_moves, place_of, shares_of, walk_of, with_one_token
 from kvlab.facts.server_phrases import names, they
 from kvlab.lab.captions.words import fitted
@@ -95,11 +96,11 @@ def _shares(ring: RingSpec) -> str:
     shares = shares_of(ring)
     most, least = max(shares, key=shares.__getitem__), min(shares, key=shares.__getitem__)
     return (
-        f"With one token each, chance decides: {most} owns {shares[most]:.0%} of the ring, and {least} owns "
-        f"{shares[least]:.0%}."
+        f"With one token each, chance decides: {most} owns {percent(shares[most], shares)} of the ring, and "
+        f"{least} owns {percent(shares[least], shares)}."
     )
 
 
 def _range(ring: RingSpec) -> str:
     shares = shares_of(ring).values()
-    return f"{min(shares):.0%} to {max(shares):.0%}"
+    return f"{percent(min(shares), shares)} to {percent(max(shares), shares)}"

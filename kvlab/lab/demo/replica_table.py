@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from kvlab.facts.large_cluster import is_large
 from kvlab.facts.server_status import Server
 from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.canvas import Canvas
@@ -66,7 +67,8 @@ def values(canvas: Canvas, view: View | Scene) -> int:
 
 def columns(view: View | Scene) -> list[ServerColumn]:
     """Return a column for each replica of the key, or for each server if the news is how many keys it has."""
-    if (view.stage.ring and not view.stage.replicated) or view.key.startswith(KEY):
+    counts_keys = (view.stage.ring and not view.stage.replicated) or view.key.startswith(KEY)
+    if counts_keys and not is_large(view.servers):
         return [_keys(server, view) for server in view.servers]
     return [_values(server, view) for server in view.servers if server.replica]
 

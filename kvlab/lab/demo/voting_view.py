@@ -9,15 +9,16 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from kvlab.copies import Key
+from kvlab.facts.large_cluster import is_large
 from kvlab.facts.server_status import servers_of
 from kvlab.facts.stale_replicas import copies_of
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import fit, printable
 from kvlab.lab.drawing.spans import Span
 from kvlab.lab.drawing.theme import ACCENT, DIM, TEXT
-from kvlab.lab.picture import network_links, server_cards
+from kvlab.lab.picture import network_links, paint, server_cards
 from kvlab.lab.picture.layout import Layout, layout_of
-from kvlab.lab.picture.scene import Scene
+from kvlab.lab.picture.scene import Scene, with_few_cards
 from kvlab.lab.picture.shapes import DASHED, Box, center, first_that_fits, frame
 from kvlab.lab.tabs.servers_panels import network
 from kvlab.lab.tabs.view_model import View
@@ -34,6 +35,10 @@ def draw_vote(canvas: Canvas, view: View, scene: Scene, key: Key) -> None:
     rows = min(canvas.height, VOTE_ROWS)
     canvas = canvas.part(0, (canvas.height - rows) // 2, height=rows)
     _title(canvas, view, key)
+    if is_large(scene.servers):
+        scene = with_few_cards(scene)
+        paint.draw_hidden(canvas, rows - 1, scene)
+        canvas = canvas.part(0, 0, height=rows - 1)
     layout = _layout(scene, canvas)
     for zone, box in layout.zones:
         frame(canvas, box, DIM, DASHED)
@@ -41,7 +46,7 @@ def draw_vote(canvas: Canvas, view: View, scene: Scene, key: Key) -> None:
     for server in scene.servers:
         server_cards.draw(canvas, layout.cards[server.name], server, scene, view.pointed, large=True)
         server_cards.draw_tag(canvas, layout.cards[server.name], server, scene)
-    network_links.draw_walls(canvas, layout, view.pointed)
+    network_links.draw_walls(canvas, layout, view.pointed, [one.name for one in scene.hidden])
 
 
 def _at_rest(scene: Scene, view: View, key: Key) -> Scene:

@@ -7,7 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from kvlab.lab.diagrams import gossip, merkle_trees, quorum, ring, vector_clocks
+from kvlab.facts.large_cluster import is_large
+from kvlab.lab.diagrams import belief_grid, gossip, merkle_trees, quorum, ring, vector_clocks
 from kvlab.lab.diagrams.design import beliefs, repair, versions
 from kvlab.lab.diagrams.design import ring as design_ring
 from kvlab.lab.drawing.canvas import Canvas
@@ -33,7 +34,9 @@ OF_A_DESIGN: dict[Subject, Callable[[Canvas, Scene, DesignFacts], None]] = {
 
 def draw(canvas: Canvas, scene: Scene, pointed: str = "", *, large: bool = False) -> None:
     """Draw what the scene is about. `pointed` is for the servers' picture, and `large` for the back row."""
-    if scene.design is not None and scene.shown.what in OF_A_DESIGN:
+    if scene.shown.what == "gossip" and is_large(scene.servers):
+        belief_grid.draw(canvas, scene)
+    elif scene.design is not None and scene.shown.what in OF_A_DESIGN:
         OF_A_DESIGN[scene.shown.what](canvas, scene, scene.design)
     elif scene.shown.what == "quorum" and large:
         quorum.draw(canvas, scene, large=True)

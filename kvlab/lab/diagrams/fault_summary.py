@@ -2,20 +2,23 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from itertools import groupby
 
+from kvlab.facts.large_cluster import is_large, spelled
 from kvlab.lab.cable_faults import cable_faults
 from kvlab.lab.drawing.format_values import counted
 from kvlab.lab.picture.scene import Scene
 
 NAMED_MAX = 3
 """One-way faults to name. More are only counted."""
+NAMES_COLUMNS = 20
 
 
 def faults_of(scene: Scene) -> str:
     """Return the faults as short sentences, or "" if there is none."""
     said = [
-        f"{word}: {' '.join(nodes)}."
+        f"{word}: {_named(nodes, scene)}."
         for word, nodes in (
             ("Dead", scene.in_state("down")),
             ("Paused", scene.in_state("paused")),
@@ -23,10 +26,17 @@ def faults_of(scene: Scene) -> str:
         )
         if nodes
     ]
-    sides = [" ".join(one.name for one in side) for _, side in groupby(scene.servers, lambda one: one.side)]
+    by_side = groupby(scene.servers, lambda one: one.side)
+    sides = [_named([one.name for one in side], scene) for _, side in by_side]
     if len(sides) > 1:
         said.append(f"Cut: {' | '.join(sides)}.")
     return " ".join((*said, *(f"{phrase}." for phrase in faulty_cables(scene))))
+
+
+def _named(nodes: Sequence[str], scene: Scene) -> str:
+    """Name these servers. In a large cluster, count them if that would get long."""
+    named = spelled(nodes, scene.servers)
+    return counted(len(nodes), "server") if is_large(scene.servers) and len(named) > NAMES_COLUMNS else named
 
 
 def faulty_cables(scene: Scene) -> list[str]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from kvlab.facts.large_cluster import is_large
 from kvlab.facts.quorum_overlap import Overlap, Quorums
 from kvlab.lab.drawing.format_values import printable
 from kvlab.lab.drawing.spans import Line, Span
@@ -48,5 +49,9 @@ def counted(side: Side, width: int) -> Line:
     return [Span(first_that_fits(width, f"✓ {side.did}", "✓").center(width), BACKGROUND, side.color, True)]
 
 
+def in_a_line(nodes: Sequence[str]) -> str:
+    return f"{len(nodes)} servers" if is_large(nodes) else " ".join(nodes) or "none"
+
+
 def all_in_both(both: Sequence[str]) -> Line:
-    return [Span(f"in both: {' '.join(both) or 'none'}", ACCENT, bold=True)]
+    return [Span(f"in both: {in_a_line(both)}", ACCENT, bold=True)]

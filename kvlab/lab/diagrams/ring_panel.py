@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence, Sized
 from itertools import zip_longest
 from typing import NamedTuple
 
+from kvlab.facts.large_cluster import is_large, percent
 from kvlab.facts.ring import Moves, Stop, shares_of, token_before, with_one_token, zones_used
 from kvlab.lab.diagrams.fault_summary import faults_of
 from kvlab.lab.diagrams.ring_walk import Walking
@@ -29,6 +30,8 @@ VALUE_MIN = 4
 """With fewer columns than this, a value is left out."""
 NAME_COLUMNS = 4
 PERCENT_COLUMNS = 5
+EXTREMES = 4
+"""How many of the largest shares get a bar in a large cluster, and how many of the smallest."""
 FULL, HALF = BARS = ("█", "▌")
 
 
@@ -199,7 +202,7 @@ def of_shares(scene: Scene, width: int) -> Iterator[Block]:
     ring = scene.ring
     specs = [ring] if ring.vnodes == 1 else [with_one_token(ring), ring]
     equal = all(member.weight == 1 for member in ring.members)
-    fair = f" Fair is {1 / len(ring.members):.0%}." if equal else ""
+    fair = f" Fair is {percent(1 / len(ring.members), ring.members)}." if equal else ""
     title = first_that_fits(
         width, f"Each server's share of the ring.{fair}", f"Share of the ring.{fair}", f"Shares.{fair}"
     )
@@ -209,14 +212,31 @@ def of_shares(scene: Scene, width: int) -> Iterator[Block]:
     largest = max(share for spec in specs for share in shares_of(spec).values())
     heads = [_head(spec, column - 1, equal=equal) for spec in specs]
     yield Block([[Span(" " * NAME_COLUMNS), *(Span(head.ljust(column), TEXT, bold=True) for head in heads)]])
-    for member in ring.members:
-        line = [server_span(member.node), Span(" " * (NAME_COLUMNS - len(member.node)))]
+    listed = extremes([member.node for member in ring.members], [*map(shares_of, specs)])
+    for node in listed:
+        line = [server_span(node), Span(" " * (NAME_COLUMNS - len(node)))]
         for spec in specs:
-            line += share_bar(member.node, shares_of(spec)[member.node], largest, column)
+            line += share_bar(node, shares_of(spec)[node], largest, column, ring.members)
         thicker = [span if span.text.startswith(BARS) else Span(" " * len(span.text)) for span in line]
         yield Block([[]], rank=4)
         yield Block([line])
         yield Block([thicker], rank=5)
+    yield from in_between(len(ring.members) - len(listed), width)
+
+
+def extremes(servers: Sequence[NodeId], columns: Sequence[Mapping[NodeId, float]]) -> Sequence[NodeId]:
+    """Return the servers that get a bar. In a large cluster, those with the largest and smallest shares."""
+    if not is_large(servers):
+        return servers
+    ends = EXTREMES // len(columns)
+    ranks = [sorted(servers, key=shares.__getitem__) for shares in columns]
+    chosen = {node for ranked in ranks for node in (*ranked[:ends], *ranked[-ends:])}
+    return [node for node in reversed(ranks[-1]) if node in chosen]
+
+
+def in_between(left_out: int, width: int) -> Iterator[Block]:
+    if left_out:
+        yield Block(text_lines(f"The other {left_out} lie in between.", width, DIM))
 
 
 def _head(spec: RingSpec, width: int, *, equal: bool) -> str:
@@ -224,10 +244,11 @@ def _head(spec: RingSpec, width: int, *, equal: bool) -> str:
     return first_that_fits(width, f"{tokens} each" if equal else f"{tokens} per weight", tokens)
 
 
-def share_bar(node: NodeId, share: float, largest: float, width: int) -> list[Span]:
-    halves = max(1, round(2 * share / largest * (width - PERCENT_COLUMNS - 1)))
+def share_bar(node: NodeId, share: float, largest: float, width: int, servers: Sized) -> list[Span]:
+    room = width - PERCENT_COLUMNS - (2 if is_large(servers) else 1)
+    halves = max(1, round(2 * share / largest * room))
     bar = FULL * (halves // 2) + HALF * (halves % 2)
-    return [Span(bar, node_color(node)), Span(f" {share:.0%}".ljust(width - len(bar)), TEXT)]
+    return [Span(bar, node_color(node)), Span(f" {percent(share, servers)}".ljust(width - len(bar)), TEXT)]
 
 
 # -- text ----------------------------------------------------------------------------------------

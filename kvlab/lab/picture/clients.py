@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from kvlab.facts.large_cluster import DRAWN_MAX
 from kvlab.facts.server_phrases import names
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import fit, printable
@@ -134,8 +135,8 @@ def draw_count(labels: Labels, scene: Scene, layout: Layout) -> None:
     box, got = layout.cards[count.at], len(count.got)
     too_few = BAD if op is not None and op.outcome else TEXT
     color = too_few if got < count.needs else GOOD if count.needs or got == count.of else TEXT
-    marks = " ".join("✓" * got + "○" * (count.of - got))
-    line = [Span(f" {marks}  {got} of {count.of} {count.what} ", BACKGROUND, color, True)]
+    marks = f" {' '.join('✓' * got + '○' * (count.of - got))} " if count.of <= DRAWN_MAX else ""
+    line = [Span(f"{marks} {got} of {count.of} {count.what} ", BACKGROUND, color, True)]
     if op is not None and (op.kind, op.outcome) == ("get", "ok") and scene.stage.quorum and got > count.needs:
         line.append(Span(f" ({names(count.got[: count.needs])} counted)"))  # a later one may know more
     elif count.needs:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kvlab.facts.design.beliefs import Beliefs
+from kvlab.facts.large_cluster import DRAWN_MAX
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.spans import Span, length
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, FAINT, TEXT, node_color
@@ -43,7 +44,7 @@ def _lines(scene: Scene, facts: DesignFacts, width: int) -> Iterator[Ranked]:
 
 
 def _doubts(beliefs: Beliefs, width: int) -> Iterator[Ranked]:
-    for peer in beliefs.doubted():
+    for peer in beliefs.doubted()[:DRAWN_MAX]:
         observers = beliefs.observers(peer)
         marks = [MARKS.get(beliefs.of(name, peer), Span("?")) for name in observers]
         start = Span(f"Believe {peer} dead: ")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from itertools import combinations, pairwise
 from typing import TypeAlias
 
@@ -204,8 +205,8 @@ def _goes_right(fault: CableFault, layout: Layout) -> bool:
     return layout.cards[fault.link.node].x < layout.cards[fault.link.to].x
 
 
-def draw_walls(canvas: Canvas, layout: Layout, pointed: str) -> None:
-    """Draw the walls. Without one, a click between two cards builds it there."""
+def draw_walls(canvas: Canvas, layout: Layout, pointed: str, hidden: Sequence[NodeId]) -> None:
+    """Draw the walls. Without one, a click between two cards builds it, with the `hidden` on its right."""
     order, boxes = list(layout.cards), list(layout.cards.values())
     top, foot = boxes[0].y, max(layout.lanes, default=boxes[0].below) + 1
     bricks = ("_|_", "|__") if canvas.theme.ascii else ("┴┬┴", "┬┴┬")
@@ -214,7 +215,7 @@ def draw_walls(canvas: Canvas, layout: Layout, pointed: str) -> None:
             canvas.put(x, y, bricks[y % 2], MORTAR, BRICK, click="!heal")
         canvas.put(x, top + 1, "CUT", BACKGROUND, BAD, bold=True, click="!heal")
     for i, (a, b) in enumerate(pairwise(boxes) if not layout.walls else (), start=1):
-        click = f"!partition {' '.join(order[:i])} | {' '.join(order[i:])}"
+        click = f"!partition {' '.join(order[:i])} | {' '.join((*order[i:], *hidden))}"
         edge = 1 if any(zone.right - 1 == a.right for _, zone in layout.zones) else 0
         for y in range(top, a.below):
             canvas.put(a.right + edge, y, " " * (b.x - a.right - 2 * edge), click=click)

@@ -4,17 +4,23 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
+from kvlab.facts.large_cluster import is_large
+from kvlab.facts.server_phrases import names
 from kvlab.lab.drawing.canvas import Canvas
+from kvlab.lab.drawing.format_values import fit, printable
 from kvlab.lab.drawing.spans import Span
-from kvlab.lab.drawing.theme import DIM, FAINT, TEXT
+from kvlab.lab.drawing.theme import BAD, DIM, FAINT, TEXT
 from kvlab.lab.picture import clients, draw_messages, network_links, server_cards
 from kvlab.lab.picture.in_flight_message import CLIENT, Flight
 from kvlab.lab.picture.layout import WALL, Layout, layout_of
 from kvlab.lab.picture.network_links import Cables
-from kvlab.lab.picture.scene import Scene
-from kvlab.lab.picture.shapes import DASHED, Box, Labels, Point, first_that_fits, frame
+from kvlab.lab.picture.scene import Scene, touched_servers, with_few_cards
+from kvlab.lab.picture.shapes import DASHED, Box, Labels, Point, center, first_that_fits, frame
 from kvlab.lab.picture.stage_insets import inset_of
 from kvlab.messages import OpId
+from kvlab.trace.cluster_state import State
+
+NOT_RUNNING: dict[State, str] = {"down": "dead", "paused": "paused", "starting": "starting"}
 
 
 def draw(
@@ -23,6 +29,11 @@ def draw(
     """Draw the scene. `pointed` is what a click at the mouse would do. `large`: values in large letters."""
     if not scene.servers:
         return
+    whole = scene
+    if is_large(scene.servers):
+        scene = with_few_cards(scene)
+        draw_hidden(canvas, canvas.height - 1, scene)
+        canvas = canvas.part(0, 0, height=canvas.height - 1)
     inset, beside = inset_of(scene) if with_inset else None, None
     if inset is not None and inset.beside is not None:
         beside = inset.beside(canvas.size, len(scene.servers))
@@ -30,7 +41,7 @@ def draw(
         scene = replace(scene, phones=(max(scene.phones, key=lambda phone: phone.active),))
     layout = layout_of(scene, canvas.size, inset.widths if inset else (), beside, large=large)
     if inset is not None and layout.inset.width:
-        inset.draw(canvas, layout.inset, scene)
+        inset.draw(canvas, layout.inset, whole)
     laid = network_links.routed(scene, layout)
     _servers(canvas, scene, layout, laid, pointed, large=large)
     lines = clients.draw(canvas, scene, layout)
@@ -52,8 +63,8 @@ def _servers(
         if len(scene.servers) > 1:
             for x in [x for x in ends if box.x < x < box.right - 1] or [box.middle]:
                 canvas.put(x, box.below - 1, "┬", color)
-    network_links.draw_walls(canvas, layout, pointed)
-    if not layout.walls:
+    network_links.draw_walls(canvas, layout, pointed, [one.name for one in scene.hidden])
+    if not layout.walls and not scene.hidden:
         _remark_on_cables(canvas, scene, layout, laid)
 
 
@@ -86,3 +97,31 @@ def _remark_on_cables(canvas: Canvas, scene: Scene, layout: Layout, laid: Cables
         room = boxes[-1].right - boxes[0].x
         text = first_that_fits(room, "Each pair has a cable. Only those in use are drawn.")
         canvas.put(boxes[0].x + (room - len(text)) // 2, y, text, FAINT)
+
+
+def draw_hidden(canvas: Canvas, y: int, scene: Scene) -> None:
+    """Say which servers of a large cluster have a card, and what is wrong with the others."""
+    key, touched = printable(scene.key, 14), set(touched_servers(scene))
+    count = f"{len(scene.servers)} of {len(scene.servers) + len(scene.hidden)} servers"
+    which = f"{count}, with all that {key} touches."
+    if len(touched) > len(scene.servers):
+        which = f"{count}. {key} touches {len(touched)}."
+    elif len(touched) == len(scene.servers):
+        which = f"{count}: those that {key} touches."
+    faults = _hidden_faults(scene)
+    which = first_that_fits(canvas.width - 2 - len(faults), f"{which} Tab 5 has all.", which) or f"{count}."
+    line = [Span(which, DIM), Span(fit(faults, canvas.width - 2 - len(which)), BAD)]
+    center(canvas, Box(0, y, canvas.width, 1), y, line)
+
+
+def _hidden_faults(scene: Scene) -> str:
+    """Name the hidden servers that don't run, and a cut that no wall between the cards shows."""
+    said = ""
+    for state, word in NOT_RUNNING.items():
+        if found := [one.name for one in scene.hidden if one.state == state]:
+            label = f"Also {word}" if scene.in_state(state) else word.title()
+            said += f" {label}: {names(found)}."
+    sides = {one.side for one in scene.servers}
+    if apart := [one.name for one in scene.hidden if one.side not in sides]:
+        said += f" Behind a cut: {names(apart)}."
+    return said

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from kvlab.facts.large_cluster import is_large
 from kvlab.facts.ring import Arc, Stop, arcs_of, place_of, walk_of, zones_used
 from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.format_values import printable, wrapped
@@ -72,6 +73,8 @@ def _words(canvas: Canvas, box: Box, lines: Sequence[Line]) -> None:
 
 
 def _caption(scene: Scene, *, colors: bool) -> str:
+    if not scene.stage.replicated and is_large(scene.servers):
+        return "Too many arcs to draw."
     if not scene.stage.replicated:
         return f"A {'color' if colors else 'number'} is a server."
     if (zones := zones_used(scene.ring, scene.config.n)) > 1:

@@ -8,6 +8,7 @@ from math import atan2, cos, hypot, sin, tau
 from typing import NamedTuple, TypeAlias
 
 from kvlab.facts.design.placement import NO_OWNER, Sample
+from kvlab.facts.large_cluster import is_large
 from kvlab.facts.ring import Arc, owner_at
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.theme import BACKGROUND, BAD, DIM, FAINT, Theme, faded, node_color
@@ -105,7 +106,12 @@ def _arcs(circle: Circle, ring: Ring, dead: frozenset[NodeId], lit: tuple[Arc, .
 
 @lru_cache(maxsize=8)
 def has_too_many_arcs(ring: Ring) -> bool:
-    """Return whether the arcs are shorter than the cells. Their colors would be noise, so they are gray."""
+    """Return whether the arcs are shorter than the cells. Their colors would be noise, so they are gray.
+
+    In a large cluster, a color or a digit would also stand for several servers.
+    """
+    if is_large(ring.copies if isinstance(ring, Sample) else ring.members):
+        return True
     if isinstance(ring, Sample):
         return sum(one.owner != following.owner for one, following in pairwise(ring.keys)) > ARCS_MAX
     return ring.vnodes * sum(member.weight for member in ring.members) > ARCS_MAX

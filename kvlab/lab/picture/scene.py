@@ -14,9 +14,11 @@ from kvlab.config import ClusterConfig
 from kvlab.copies import Key
 from kvlab.facts.design import quorums as design_quorums
 from kvlab.facts.gossip import Rumor, in_question, rumor_of
+from kvlab.facts.large_cluster import first_of, touched_by
 from kvlab.facts.merkle_exchange import TreeComparison, comparison_of
 from kvlab.facts.quorum_counts import Count
 from kvlab.facts.quorum_overlap import Overlap, Quorums, overlap_of, quorums_of
+from kvlab.facts.server_phrases import number_of
 from kvlab.facts.server_status import Server, cut_cables, servers_of
 from kvlab.facts.stale_replicas import copies_of
 from kvlab.facts.version_clocks import Versions, versions_of
@@ -35,6 +37,8 @@ from kvlab.trace.operation import TracedOperation
 
 WITH_BEN = (Stage.mirrored, Stage.contexts, Stage.conditions)
 """The tour of a stage that introduces one of these begins with two clients."""
+CARDS_MIN, CARDS_MAX = 2, 8
+"""In a large cluster. A single card would look like a store with one server."""
 
 
 class ShownPhone(NamedTuple):
@@ -84,6 +88,7 @@ class Scene(msgspec.Struct, frozen=True, kw_only=True):
     lives_ms: dict[Key, int]  # of the keys that expire
     gift_card: GiftCard
     design: DesignFacts | None  # in place of `ring_focus`, `trees`, `versions` and `rumor`
+    hidden: tuple[Server, ...] = ()  # those that `with_few_cards` has taken out of `servers`
 
     def gone_from(self, server: Server) -> list[Gone]:
         return [one for one in self.gone if one.node == server.name]
@@ -156,6 +161,31 @@ def scene_of(film: Film, customers: Customers | None = None) -> Scene:
         gift_card=film.gift_card,
         design=design,
     )
+
+
+def with_few_cards(scene: Scene) -> Scene:
+    """Return the scene of a large cluster with only the servers that the key and its requests touch."""
+    touched, others = touched_servers(scene), sorted((one.name for one in scene.servers), key=number_of)
+    servers = first_of(scene.servers, [*touched, *others], min(max(CARDS_MIN, len(touched)), CARDS_MAX))
+    drawn = {one.name for one in servers}
+    return replace(
+        scene,
+        servers=servers,
+        hidden=tuple(one for one in scene.servers if one.name not in drawn),
+        chatter=tuple(flight for flight in scene.chatter if {flight.sender, flight.to} <= drawn),
+        cut=frozenset(pair for pair in scene.cut if pair <= drawn),
+    )
+
+
+def touched_servers(scene: Scene) -> list[str]:
+    """Return those servers, the most important first. Some may be hidden."""
+    everyone = (*scene.servers, *scene.hidden)
+    asked = [phone.op.via for phone in scene.phones if phone.op is not None]
+    connected = [phone.server for phone in scene.phones if phone.server is not None]
+    called = [end for one in scene.between_servers() if one.op for end in (one.sender, one.to)]
+    members = {one.name for one in everyone}
+    touched = dict.fromkeys([*asked, *connected, *touched_by(scene.key, everyone), *called])
+    return [name for name in touched if name in members]
 
 
 def _phones(film: Film) -> tuple[ShownPhone, ...]:

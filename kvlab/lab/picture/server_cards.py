@@ -7,6 +7,7 @@ from operator import itemgetter
 
 from kvlab.copies import Siblings, Version
 from kvlab.core.clocks import readable
+from kvlab.facts.large_cluster import percent
 from kvlab.facts.server_status import Server
 from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.canvas import Canvas
@@ -226,7 +227,7 @@ def _keys(server: Server, scene: Scene, width: int) -> Iterator[Ranked]:
             3, width, DIM, counted(server.more, "other key"), f"+{counted(server.more, 'key')}"
         )
     elif not stage.replicated:
-        keys, share = server.node.keys, f"{server.share:.0%}"
+        keys, share = server.node.keys, percent(server.share, scene.ring.members)
         yield from ranked_text(2, width, TEXT, *((counted(keys, "key"), str(keys)) if server.more else ()))
         shares = f"{share:>3} of the ring", f"{share:>3} of ring", f"{share:>3} ring"
         yield from ranked_text(3, width, DIM, *(shares if stage.ring else ()))

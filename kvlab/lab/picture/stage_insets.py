@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Sequence
+from itertools import islice
 from typing import NamedTuple
 
 from kvlab.copies import Version
+from kvlab.facts.large_cluster import is_large
 from kvlab.facts.stale_replicas import stand_ins_of
 from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.format_values import counted, fit
@@ -87,11 +89,13 @@ def rumor(canvas: Canvas, box: Box, scene: Scene) -> None:
         [Span("Gossip", TEXT, bold=True), Span(f": every {duration(config.gossip_ms)}, each server")]
     ]
     lines.append([Span(f"swaps heartbeats with {counted(config.fanout, 'other')}.")])
-    for peer in dict.fromkeys([*scene.in_state("down"), *(peer for one in up for peer, _ in one.doubts)]):
-        beliefs = [dict(one.doubts).get(peer) for one in up if one.name != peer]
-        marks = {"failed": Span("●", BAD), "suspect": Span("?", ACCENT, bold=True), None: Span("○", FAINT)}
+    signs = {"failed": Span("●", BAD), "suspect": Span("?", ACCENT, bold=True)}
+    doubted = dict.fromkeys([*scene.in_state("down"), *(peer for one in up for peer, _ in one.doubts)])
+    for peer in islice(doubted, box.height):
+        beliefs = [one.node.beliefs.get(peer, "alive") for one in up if one.name != peer]
+        marks = [] if is_large(scene.servers) else [signs.get(one, Span("○", FAINT)) for one in beliefs]
         count = Span(f" {beliefs.count('failed')} of {len(beliefs)}", TEXT, bold=True)
-        lines.append([Span(f"Sure that {peer} is dead: "), *(marks[belief] for belief in beliefs), count])
+        lines.append([Span(f"Sure that {peer} is dead: "), *marks, count])
     _lines(canvas, box, lines if len(lines) <= box.height else lines[2:])
 
 

@@ -8,6 +8,7 @@ from datetime import UTC, datetime
 
 from kvlab.copies import Siblings, Version
 from kvlab.core import clocks
+from kvlab.facts.large_cluster import is_large
 from kvlab.facts.merkle_exchange import comparison_of
 from kvlab.facts.stale_replicas import StoredCopy, kept_hints
 from kvlab.lab.captions.replica_comparison import on_a_dead_node, verdict, write_of
@@ -25,6 +26,9 @@ WIDE = 140
 
 KEYS_ROWS = 5
 """Rows of the table of keys, without the keys."""
+
+COPIES_MAX = 5
+"""Servers to list if a large cluster may have the key on each."""
 
 KEYS_MIN = 4
 """Keys that the table keeps if the trees want its rows."""
@@ -76,8 +80,13 @@ def copies(view: View, width: int) -> list[Line]:
     """Draw a row for each value on each node, and the verdict below."""
     where = "on its replicas, in order" if view.copies.replicas else "on every node"
     lines: list[Line] = [heading("DATA", f"{printable(view.key, 24)} {where}")]
-    for copy in view.copies.stored:
+    listed = view.copies.stored
+    if is_large(listed):  # a design that names no replicas
+        listed = tuple(sorted(listed, key=lambda copy: copy.nothing)[:COPIES_MAX])
+    for copy in listed:
         lines += _rows(copy, view)
+    if more := len(view.copies.stored) - len(listed):
+        lines.append((Span(f"… and {more} more servers", DIM),))
     lines.append(())
     for sentence, warns in verdict(view.model, view.copies):
         lines += [(Span(line, ACCENT if warns else GOOD),) for line in wrapped(sentence, width - 2)]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from kvlab.facts.large_cluster import is_large
 from kvlab.facts.stale_replicas import KEYS_MAX, KeyCopies, Standing
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import counted, fit, printable
@@ -15,6 +16,7 @@ from kvlab.messages import NodeId
 ROWS_MIN = 4
 KEY_WIDTH, VALUE_WIDTH = 16, 22
 VALUE_WIDTH_MIN = 8
+NAMED_WIDTH = len("■ n100 ")
 SIGNS: dict[Standing, tuple[str, str, str]] = {
     "current": ("■", TEXT, "current copy"),
     "behind": ("□", ACCENT, "older copy"),
@@ -39,6 +41,8 @@ class Columns(NamedTuple):
 
 def _columns(view: View, width: int) -> Columns:
     """Make room for each node. First the value gets narrower, then the nodes, then the key."""
+    if is_large(view.nodes):
+        return Columns(KEY_WIDTH - 4, VALUE_WIDTH if width >= 100 else VALUE_WIDTH_MIN + 4, 0, {})
     room, count = width - 6, len(view.nodes)
     pitch = 4 if room - 4 * count >= KEY_WIDTH + VALUE_WIDTH_MIN else 3
     room -= pitch * count
@@ -68,7 +72,9 @@ def keys(canvas: Canvas, view: View) -> None:
     columns = _columns(view, width)
     canvas.put(3, 1, "KEY", DIM)
     canvas.put(4 + columns.key, 1, "VALUE", DIM)
-    for node in view.nodes:
+    if not columns.nodes:
+        canvas.put(5 + columns.key + columns.value, 1, "COPIES", DIM)
+    for node in view.nodes if columns.nodes else ():
         color = node_color(node.node, node.state)
         name = node.node if len(node.node) < columns.pitch else node.node[1:]
         canvas.put(columns.nodes[node.node], 1, name.ljust(columns.pitch - 1), color, bold=True)
@@ -91,12 +97,28 @@ def _row(canvas: Canvas, y: int, row: KeyCopies, columns: Columns, view: View) -
     value = " or ".join(copies) or "(deleted)"
     canvas.put(4 + columns.key, y, fit(value, columns.value), color, ground)
     standings = row.standings
+    if not columns.nodes:
+        _named_copies(canvas, 5 + columns.key + columns.value, y, standings, ground)
     for node, x in columns.nodes.items():
         if (standing := standings.get(node)) in SIGNS:
             glyph, color, _ = SIGNS[standing]
             if standing == "current":
                 color = node_color(node)
             canvas.put(x, y, glyph, color, ground, bold=True)
+
+
+def _named_copies(canvas: Canvas, x: int, y: int, standings: dict[NodeId, Standing], ground: str) -> None:
+    """Draw each sign with the name of its node, because a large cluster has no column for each."""
+    signed = [(node, standing) for node, standing in standings.items() if standing in SIGNS]
+    room = (canvas.width - x) // NAMED_WIDTH
+    listed = signed if len(signed) <= room else signed[: room - 1]
+    for node, standing in listed:
+        glyph, color, _ = SIGNS[standing]
+        color = node_color(node) if standing == "current" else color
+        canvas.put(x, y, f"{glyph} {node}", color, ground, bold=True)
+        x += NAMED_WIDTH
+    if more := len(signed) - len(listed):
+        canvas.put(x, y, f"{more} more", DIM, ground)
 
 
 def _legend(canvas: Canvas, y: int, view: View) -> None:

@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+from msgspec.structs import replace
 from rich.cells import cell_len
 
 from kvlab.core.hashing import RING_SIZE, token
+from kvlab.facts.large_cluster import first_of, in_trouble, is_large, touched_by
 from kvlab.facts.server_status import Server
 from kvlab.facts.stale_replicas import ring_of
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import fit, printable
 from kvlab.lab.drawing.theme import BACKGROUND, DEAD, DIM, FAINT, TEXT, node_color
+from kvlab.lab.picture.shapes import first_that_fits
 from kvlab.lab.tabs import servers_panels
 from kvlab.lab.tabs.load.latency_row import latency
 from kvlab.lab.tabs.styled_lines import value_color
@@ -17,15 +20,36 @@ from kvlab.lab.tabs.view_model import View
 
 BESIDE = 31
 """Columns that the beliefs and the script need next to the nodes."""
-DIGITS = "0123456789ABC"
+DIGITS = dict(enumerate("0123456789ABC"))
 """The names of nodes as one character: n10 is A."""
+FEW_MAX = 7
+"""Servers to list in a large cluster. Their beliefs about each other still fit next to them."""
 
 
 def draw(canvas: Canvas, view: View) -> None:
     """Draw the ring on top, the nodes next to their beliefs, and the script where it fits."""
+    if is_large(view.nodes):
+        _few(canvas, view)
+        return
     if view.stage.ring and canvas.height > len(view.nodes) + 4:
         _ring(canvas, view)
         canvas = canvas.part(0, 4 if canvas.height > 20 else 3)
+    _panels(canvas, view)
+
+
+def _few(canvas: Canvas, view: View) -> None:
+    """List the servers that the key touches, and then those in trouble. The ring has no room for its arcs."""
+    wanted = [*touched_by(view.key, view.servers), *in_trouble(view.servers)]
+    servers = first_of(view.servers, wanted or view.in_state("up"), FEW_MAX)
+    count, key = f"{len(servers)} of {len(view.nodes)} servers", printable(view.key, 14)
+    which = f"{count}: first those that {key} touches, then those in trouble."
+    canvas.put(1, 0, first_that_fits(canvas.width - 2, f"{which} Tab 5 has all.", which, f"{count}."), DIM)
+    if view.copies.replicas and not is_large(view.copies.replicas):
+        _replicas(canvas, canvas.put(1, 1, f"◉ {key} ", bold=True), 1, view)
+    _panels(canvas.part(0, 3), replace(view, servers=servers, nodes=tuple(one.node for one in servers)))
+
+
+def _panels(canvas: Canvas, view: View) -> None:
     rows = min(canvas.height, 1 + len(view.nodes) + len(servers_panels.network(view)))
     beliefs = min(canvas.height, servers_panels.matrix_rows(view))
     left = max(servers_panels.nodes_width(view), canvas.width // 2 if beliefs else canvas.width)
@@ -54,7 +78,7 @@ def _ring(canvas: Canvas, view: View) -> None:
             canvas.put(1 + i, 1, "◉", BACKGROUND, TEXT, bold=True)
             continue
         owner = ring.at(int((i + 0.5) / span * RING_SIZE))
-        digit = DIGITS[int(owner[1:])] if owner != before or not canvas.theme.blocks else " "
+        digit = DIGITS.get(int(owner[1:]), "?") if owner != before or not canvas.theme.blocks else " "
         before = owner
         canvas.put(1 + i, 1, digit, BACKGROUND, _color(owner, view), bold=True)
     _replicas(canvas, canvas.put(1, 2, f"◉ {printable(view.key, 14)} ", bold=True), 2, view)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from rich.cells import cell_len
 
+from kvlab.facts.large_cluster import is_large, spelled
 from kvlab.facts.server_status import Server
 from kvlab.lab.cable_faults import cable_faults
 from kvlab.lab.drawing.canvas import Canvas
@@ -88,7 +89,8 @@ def _fault(node: TracedNode, room: int) -> str:
 
 def network(view: View) -> list[str]:
     """Return a line for the cut, and a line for each group of slow or lossy links."""
-    lines = ["CUT   " + " | ".join(" ".join(group) for group in view.groups)] if view.groups else []
+    sides = [spelled(group, view.model.ring.members) for group in view.groups]
+    lines = [f"CUT   {' | '.join(sides)}"] if sides else []
     by_trouble: dict[str, list[set[NodeId]]] = {}
     one_way: dict[str, list[str]] = {}
     for fault in cable_faults(view.model.links):
@@ -179,6 +181,8 @@ def matrix(canvas: Canvas, view: View) -> None:
     gone = last_gone(view)
     behind = 15 if gone is not None else 0
     step = next((step for step in (4, 3) if OBSERVER + step * len(names) + behind < width), 2)
+    if is_large(view.model.ring.members):  # names have up to three digits
+        step = 4 if OBSERVER + 4 * len(names) < width else 3
     right = OBSERVER + step * len(names) + 1
     canvas.put(1, 0, "BELIEFS", ACCENT, bold=True)
     if width - right < 12:
@@ -187,7 +191,8 @@ def matrix(canvas: Canvas, view: View) -> None:
         canvas.put(right, 0, f"of {gone.node}, after", DIM)
     for i, node in enumerate(view.nodes):
         color = node_color(node.node, node.state)
-        canvas.put(OBSERVER + 1 + step * i, 1, node.node[1:] if step < 4 else node.node, color, bold=True)
+        name = node.node if step == 4 and len(node.node) < step else node.node[1:]
+        canvas.put(OBSERVER + 1 + step * i, 1, name, color, bold=True)
     observers = view.nodes if len(view.nodes) <= height - 2 else view.nodes[: max(0, height - 3)]
     if left_out := len(view.nodes) - len(observers):
         canvas.put(1, 2 + len(observers), f"… and {left_out} more", DIM)

@@ -91,7 +91,7 @@ def _scale(canvas: Canvas, axis: Axis) -> None:
 def _row(
     canvas: Canvas, y: int, request: RoundTrip, op: ShownOperation, axis: Axis, decisive: RoundTrip | None
 ) -> None:
-    x = canvas.put(1, y, f"{request.node:<4}", node_color(request.node), bold=True)
+    x = canvas.put(1, y, f"{request.node:<3} ", node_color(request.node), bold=True)
     canvas.put(x, y, fit(_label(request, op), LABEL - x - 1), DIM)
     _bar(canvas, y, request, op, axis)
     text, color = _words(request, op, decisive)

@@ -24,7 +24,7 @@ import msgspec
 from msgspec.structs import replace
 
 from kvlab import stages
-from kvlab.config import ClusterConfig
+from kvlab.config import NODES_MAX, ClusterConfig
 from kvlab.config_check import checked
 from kvlab.lab.tours import claims
 from kvlab.lab.tours.chapter_tours import chapter_tour_of
@@ -127,7 +127,10 @@ class Tour:
             return replace(offer, replaces_yours=self._strayed(model, log, progress, begun))
         if progress.config != (fitting := self._fitting(progress.config)):
             start = TourPoint(fitting, 1, self._step(TourPoint(fitting)).lines)
-            return self._repeat(start, "The tour needs other settings. Start a fresh cluster.")
+            needs = (
+                f"at most {fitting.nodes} servers" if progress.config.nodes > NODES_MAX else "other settings"
+            )
+            return self._repeat(start, f"The tour needs {needs}. Start a fresh cluster.")
         gone = step.needs is not None and self._reached and not (begun or step.needs(model))
         if gone or self._strayed(model, log, progress, begun):
             return self._repeat(progress, "Go back to the tour, on a fresh cluster.")

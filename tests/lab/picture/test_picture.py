@@ -14,6 +14,7 @@ from rich.cells import cell_len
 from kvlab import stages
 from kvlab.config import ClusterConfig
 from kvlab.config_check import checked
+from kvlab.facts.large_cluster import DRAWN_MAX
 from kvlab.lab.animation_clock import Player
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.drivers.simulated import SimDriver
@@ -336,7 +337,8 @@ def random_lines(random, nodes):
 @pytest.mark.parametrize("seed", range(2))
 def test_every_frame_fits_and_every_click_is_a_command(stage, seed):
     random = Random(100 * seed + stage.number)
-    nodes = stage.nodes_max if seed == 0 else random.randint(stage.nodes_min, min(stage.nodes_max, 7))
+    most = min(stage.nodes_max, DRAWN_MAX if seed == 0 else 7)
+    nodes = most if seed == 0 else random.randint(stage.nodes_min, most)
     looks, clicks = zip(itertools.cycle(SIZES), itertools.cycle(THEMES)), set()
 
     def look(scene):

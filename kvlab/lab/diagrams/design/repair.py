@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from kvlab.facts.design import sentences
 from kvlab.facts.design.repair import Difference, ReplicaRepair
 from kvlab.facts.design.sentences import seconds
+from kvlab.facts.large_cluster import first_of, is_large
 from kvlab.facts.server_phrases import names, number_of
 from kvlab.facts.server_status import Server
 from kvlab.lab.diagrams.fault_summary import faults_of
@@ -21,6 +22,8 @@ from kvlab.trace.design_state import Traffic
 from kvlab.trace.events import Updated
 
 WIDTH_MAX, KEY_COLUMNS, COLUMN_MAX, METHOD_COLUMNS = 110, 12, 18, 16
+COLUMN_MIN = 10
+"""For a server in a large cluster."""
 LIST_ROWS = (8, 5, 4, 3, 2, 1)
 """How many rows each list may have, the best first."""
 
@@ -44,6 +47,9 @@ def draw(canvas: Canvas, scene: Scene, facts: DesignFacts) -> None:
 
 def _differences(scene: Scene, found: ReplicaRepair, width: int, rows: int) -> Iterator[Line]:
     servers = sorted(scene.servers, key=lambda one: number_of(one.name))
+    listed = (found.differences or found.agreed)[:rows]
+    if is_large(servers):
+        servers, listed = _few(servers, listed, (width - KEY_COLUMNS) // COLUMN_MIN)
     column = min(COLUMN_MAX, (width - KEY_COLUMNS) // len(servers))
 
     def row(label: Span, cells: Iterator[Line]) -> Line:
@@ -57,16 +63,31 @@ def _differences(scene: Scene, found: ReplicaRepair, width: int, rows: int) -> I
     yield row(Span(""), ([_name(server)] for server in servers))
     counts = (server.had_keys if server.state == "down" else server.node.keys for server in servers)
     yield row(Span("keys"), ([Span(f"{count:,}", TEXT)] for count in counts))
-    listed = (found.differences or found.agreed)[:rows]
     for difference in listed:
         key = Span(printable(difference.key, KEY_COLUMNS - 1), TEXT, bold=True)
         yield row(key, (_values(difference, server, column - 1) for server in servers))
+    if left_out := len(scene.servers) - len(servers):
+        yield [Span(f"{' ' * KEY_COLUMNS}{left_out} more servers have no column here.")]
     if any(difference.extra for difference in listed):
         yield [
             Span(" " * KEY_COLUMNS),
             Span("(...)", BACKGROUND, NOTE),
             Span(" a copy that isn't on a replica"),
         ]
+
+
+def _few(
+    servers: list[Server], listed: tuple[Difference, ...], most: int
+) -> tuple[list[Server], tuple[Difference, ...]]:
+    """Return at most so many servers, and the first keys whose copies are all on those."""
+    wanted: dict[str, None] = {}
+    for count, one in enumerate(listed):
+        more = wanted | dict.fromkeys((*one.values, *one.unknown, *one.extra))
+        if count and len(more) > most:
+            listed = listed[:count]
+            break
+        wanted = more
+    return [*first_of(servers, wanted or [one.name for one in servers], most)], listed
 
 
 def _name(server: Server) -> Span:

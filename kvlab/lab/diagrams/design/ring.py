@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 from kvlab.facts.design import sentences
 from kvlab.facts.design.placement import Placement, Sample, place_of
+from kvlab.facts.large_cluster import spelled
 from kvlab.facts.ring import Arc
 from kvlab.facts.server_phrases import number_of
 from kvlab.lab.diagrams import ring as our_ring
@@ -48,7 +49,7 @@ def draw(canvas: Canvas, scene: Scene, facts: DesignFacts) -> None:
         *_replicas(scene, replicas, placement.sample, panel.width),
         *_shares(scene, placement, panel.width),
     ]
-    ring_panel.draw(canvas, panel, scene, [*blocks, *_remarks(placement, panel.width)])
+    ring_panel.draw(canvas, panel, scene, [*blocks, *_remarks(scene, placement, panel.width)])
 
 
 def _circle(
@@ -105,28 +106,32 @@ def _shares(scene: Scene, placement: Placement, width: int) -> Iterator[Block]:
     )
     head = (title or "Share").ljust(width - KEYS_COLUMNS) + "stores".rjust(KEYS_COLUMNS)
     yield Block([[Span(head, TEXT, bold=True)]])
-    largest = max(_share(sample, server.name) for server in scene.servers) or 1.0
-    for server in sorted(scene.servers, key=lambda one: number_of(one.name)):
+    servers = {one.name: one for one in sorted(scene.servers, key=lambda one: number_of(one.name))}
+    shares = {name: _share(sample, name) for name in servers}
+    largest, listed = max(shares.values()) or 1.0, ring_panel.extremes([*servers], [shares])
+    for server in map(servers.__getitem__, listed):
         name = [server_span(server.name), Span(" " * (NAME_COLUMNS - len(server.name)))]
-        share = _share(sample, server.name)
-        bar = share_bar(server.name, share, largest, column) if share else [Span("0%".ljust(column), TEXT)]
+        bar = [Span("0%".ljust(column), TEXT)]
+        if share := shares[server.name]:
+            bar = share_bar(server.name, share, largest, column, servers)
         keys = Span("dead", BAD) if server.state == "down" else Span(f"{server.node.keys:,}", TEXT)
         yield Block([[]], rank=4)
         yield Block([[*name, *bar, keys._replace(text=keys.text.rjust(KEYS_COLUMNS))]])
+    yield from ring_panel.in_between(len(servers) - len(listed), width)
 
 
 def _share(sample: Sample, node: NodeId) -> float:
     return sample.copies[node] / len(sample.keys)
 
 
-def _remarks(placement: Placement, width: int) -> Iterator[Block]:
+def _remarks(scene: Scene, placement: Placement, width: int) -> Iterator[Block]:
     sample = placement.sample
     yield GAP
     if sample.errors:
         marked = " They are red on the ring." if sample.is_ring else ""
         yield Block(text_lines(f"Your method fails for {sample.errors:,} carts.{marked}", width, BAD))
     if placement.disagreeing:
-        others = " ".join(placement.disagreeing)
+        others = spelled(placement.disagreeing, scene.servers)
         yield Block(
             text_lines(f"These are {sample.node}'s answers. Other ones come from {others}.", width, BAD)
         )

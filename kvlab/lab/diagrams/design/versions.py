@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kvlab.facts.design.versions import SavedCopy, SavedVersions
+from kvlab.facts.large_cluster import is_large
 from kvlab.lab.diagrams.fault_summary import faults_of
 from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.canvas import Canvas
@@ -82,6 +83,8 @@ def _head(scene: Scene, copy: SavedCopy, width: int) -> Line:
         server_span(node, f"{node}✗ ", BAD) if node in dead else server_span(node, f"{node} ")
         for node in copy.nodes
     ]
+    if is_large(copy.nodes):
+        line = [Span(f"{len(copy.nodes)} servers ", TEXT, bold=True)]
     if copy.role == "no replica":
         line.append(Span("(no replica) ", DIM))
     if copy.values is None:
