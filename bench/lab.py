@@ -64,6 +64,10 @@ QUIET_S = 0.1
 """A program that only draws after a key has finished if it writes nothing for this long."""
 LOAD_RATE = 2000  # operations per second
 BUSY_RATE = 5000  # events per second
+LARGE_RATE = 100  # operations per second, which five servers can serve
+LARGE_TABS = {"1": "Many clients", "5": "p99"}
+"""The key of each tab, and a text in it."""
+LARGE_AT_MOST = 2
 PORT = 7431
 """The port of the first node. The writing program uses it, and the other nodes' ports follow."""
 
@@ -153,6 +157,7 @@ def measure() -> Iterator[Figure]:
     yield from _at_rest(9)
     yield from _moving()
     yield from _loaded()
+    yield from _large()
     yield from _busy()
     yield from _frames()
 
@@ -220,6 +225,40 @@ def _loaded() -> Iterator[Figure]:
     lab.watch(3)
     yield _slowest(f"lab: key to paint in a load of {LOAD_RATE:,}/s, p95 of 40", key_to_paint(lab))
     lab.close()
+
+
+def _large() -> Iterator[Figure]:
+    """Compare a key on 100 simulated servers with one on 5, under the same load. It draws the open tab."""
+    for tab, sign in LARGE_TABS.items():
+        slowest_ms = []
+        for nodes in (5, 100):
+            lab = Terminal("lab", "9", "--world", "sim", "--nodes", str(nodes), "--service-time", "5ms")
+            lab.wait_for(AT_REST, lab.started)
+            lab.press(f":load {LARGE_RATE}/s for 10m arrivals=random reads=80%\r")
+            lab.watch(2)
+            lab.press(tab)
+            lab.watch(2)
+            what = f"lab: key to tab {tab} in a load, {nodes} servers, p95 of 40"
+            figure = _slowest(what, _returns(lab, sign))
+            yield figure
+            slowest_ms.append(figure.runs[0])
+            lab.close()
+        few, many = slowest_ms
+        yield Ratio(f"lab: key to tab {tab} in a load, 100 servers / 5", [many / few], at_most=LARGE_AT_MOST)
+
+
+def _returns(lab: Terminal, sign: str) -> list[float]:
+    """Open the help, and time the key that brings the tab back. Only the tab has this `sign`."""
+    took = []
+    for number in range(KEYS):
+        lab.press("?")
+        lab.wait_for("End all servers, and quit", lab.started)
+        lab.watch(0.1 + number % 7 / 100)  # so keys come at all moments between two ticks
+        pressed = time.perf_counter()
+        lab.press("\r")
+        took.append(1000 * lab.wait_for(sign, pressed))
+        lab.watch(0.1)
+    return took
 
 
 def _busy() -> Iterator[Figure]:
