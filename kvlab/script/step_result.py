@@ -8,7 +8,7 @@ from kvlab.check.history import Judgement, Operation, Verdict
 from kvlab.errors import Outcome
 from kvlab.messages import NodeId, OpId
 from kvlab.script.commands import Check, Command, Delete, Get, Put
-from kvlab.script.conditions import Condition
+from kvlab.script.conditions import Condition, OfLoad
 from kvlab.script.load_figures import LoadFigures
 from kvlab.text.script_words import listed
 from kvlab.world.control_messages import Result
@@ -34,6 +34,7 @@ class StepFailure(msgspec.Struct, frozen=True):
     missed: Operation | None = None
     key: bytes = b""
     sentence: str = ""  # as in a Judgement
+    is_about_a_load: bool = False  # then no single operation has caused it
 
     @property
     def reason(self) -> str:
@@ -88,7 +89,9 @@ def expected(
 ) -> Step:
     if finding.holds:
         return Step(command, at_ms, text="yes")
-    failure = StepFailure(f"{condition}{within}", finding.found)
+    failure = StepFailure(
+        f"{condition}{within}", finding.found, is_about_a_load=isinstance(condition, OfLoad)
+    )
     return Step(command, at_ms, text=f"no: {finding.found}", failure=failure)
 
 

@@ -285,6 +285,15 @@ def test_json_has_the_figures_in_the_step_of_a_load(tmp_path):
     assert "load" not in get
 
 
+def test_missed_figure_blames_no_line_of_a_design_and_no_request(tmp_path):
+    path = tmp_path / "load.scenario"
+    cluster = f"cluster stage={DESIGNS / 'chapter_5.py'} service-time=5ms"
+    path.write_text(f"{cluster}\nload 20/s for 100ms\nexpect latency p99 < 5ms\n")
+    done = CliRunner().invoke(main, ["run", str(path), "--world", "sim"])
+    assert (done.exit_code, "expected  latency p99 < 5ms" in done.stdout) == (1, True)
+    assert "key:" not in done.stdout
+
+
 def test_cluster_returns_the_figures():
     with kvlab.Cluster(1, service_time="10ms") as cluster:
         assert cluster.last_load is None
