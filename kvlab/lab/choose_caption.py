@@ -31,7 +31,7 @@ def _in_the_load_tab(view: View, usual: Caption, touring: TourRunner) -> Caption
         return replace(caption, advice=lasting_failure(view))
     if view.moment.in_past or view.moment.paused or touring.busy or touring.runner.visiting:
         return caption
-    if touring.is_alone and view.model.load_samples:
+    if touring.is_alone and view.trials:
         return caption
     if view.setting.demand is not None:
         return Caption(caption.sentence, lasting_failure(view) or next_key(view))

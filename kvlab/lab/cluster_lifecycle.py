@@ -10,7 +10,7 @@ from functools import partial
 from kvlab.config import NODES_MAX, ClusterConfig
 from kvlab.errors import UserError
 from kvlab.lab.animation_clock import Player, SimulationStopped
-from kvlab.lab.drivers.base import Driver
+from kvlab.lab.drivers.base import Driver, WorldDriver
 from kvlab.lab.drivers.simulated import SimDriver
 from kvlab.lab.notices import Notices
 from kvlab.lab.typed_commands import do_line, failure_of, result_of
@@ -87,6 +87,8 @@ class Runner:
         old = self.driver
         if old.fixed:
             raise UserError(f"This cluster stays: {old.fixed}")
+        if isinstance(old, WorldDriver):
+            old.cancel_commands()  # or a load would count the stop of the nodes as failures
         old.flush()
         await self.swap(SimDriver(SimWorld(config)))
         recording = " The recording ends here." if old.is_recorded else ""

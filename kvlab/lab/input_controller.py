@@ -135,7 +135,7 @@ class Controls(ScreenState):
         with explained(name, self.say):
             if name.startswith("!cluster "):
                 self.ask_before_replacing(f"start one with {name.split()[1]}", partial(self._run, name))
-            elif self.driver.has_data_dir and _starts_a_load(name):
+            elif self.driver.has_data_dir and _starts_a_load(name) and not self.driver.loading():
                 self.confirm(LOAD_QUESTION.format(self.view().demand.keys), partial(self._run, name))
             elif name.startswith("!"):
                 self._run(name)

@@ -145,6 +145,8 @@ class ScreenState:
             return
         is_other_choice = config.stage == before.config.stage and config.choice != before.config.choice
         self._other_choice = before if is_other_choice and not self.driver.fixed else None  # not in a demo
+        if config.stage != before.config.stage:  # it can serve another rate
+            self.next_demand = None
         self._config, self.selection = config, Selection()
         self._code = SourceReader(config, self.begin, self._redraw)
         self._lines_before = self.runner.lines_begun
@@ -171,6 +173,7 @@ class ScreenState:
         view = view_of(model, chosen.op, driver.shown_ms(), film.key if pictured else chosen.key)
         starting = driver.in_past and all(node.state == "starting" for node in view.nodes)
         load = driver.loading()
+        self._trials.follow(self._config, model, view.now_ms)
         prompt = self._confirm[0] if self._confirm else ""
         can_tour = not (runner.visiting or driver.has_data_dir)
         view = replace(
@@ -202,7 +205,7 @@ class ScreenState:
             has_next_tour=next_tour(driver.config.number) is not None and can_tour,
             loading=str(load.load) if load is not None else "",
             next_demand=self.next_demand,
-            trials=self._trials.follow(self._config, model, view.now_ms),
+            trials=self._trials.rows() if self.tab == "load" else (),
             prompt=self.dialog.question.prompt if self.dialog else prompt,
         )
         if self.tab == "messages":

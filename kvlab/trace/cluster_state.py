@@ -205,6 +205,8 @@ class Model:
         """The last comparison that found a difference, in each range of this ring."""
         self.log: deque[e.ScriptLine | e.LineFailed | e.Said] = deque(maxlen=LINES_MAX)
         """The script's lines and narration. If a line failed, its LineFailed is here instead."""
+        self.state_changes: deque[e.AnyEvent] = deque(maxlen=LINES_MAX)
+        """The last events in which a node went down, was paused, or came up."""
         self.shown = e.Shown(0.0, NodeId(""), "servers")
         """What the picture is about."""
         self.quorum = e.QuorumChosen(0.0, NodeId(""))
@@ -259,6 +261,8 @@ class Model:
             self.design.apply(event)
         if kind in ALWAYS_NEWS or (kind in SOMETIMES_NEWS and _is_news(event, self.latest)):
             self.latest = self.member_change if self.is_part_of_restart(event) else event
+            if kind in STATE_CHANGES:
+                self.state_changes.append(event)
 
     @property
     def has_processes(self) -> bool:
@@ -663,6 +667,7 @@ def summary_events(model: Model) -> Iterator[e.AnyEvent]:
         yield msgspec.structs.replace(link, at_ms=at_ms)
 
 
+STATE_CHANGES = {e.NodeReady, e.NodeKilled, e.NodeDied, e.NodePaused, e.NodeResumed, e.NodeLeft}
 ALWAYS_NEWS = {
     e.NodeReady, e.NodeKilled, e.NodeDied, e.NodePaused, e.NodeResumed, e.NodeLeft, e.NodeFault, e.OpStarted,
     e.OpEnded, e.RingChanged, e.Locked, e.Overwritten, e.Partitioned, e.LinkChanged, e.ClockSkewed, e.Labeled,

@@ -8,6 +8,7 @@ from typing import NamedTuple
 import msgspec
 from msgspec.structs import replace
 
+from kvlab.facts.bottleneck import FULL
 from kvlab.facts.load import LoadSummary, ServerLoad, last_samples
 from kvlab.lab.drawing.server_clicks import click_on
 from kvlab.lab.experiment import traffic
@@ -70,7 +71,7 @@ def facts_of(model: Model, now_ms: float, *, takes_clicks: bool = False) -> Load
     periods, end = periods_of(model, now_ms), traffic.end_of_columns(model, now_ms)
     summary = recent_summary(model, now_ms)
     loads = {server.node: server for server in summary.servers} if summary else {}
-    busiest = max(loads.values(), key=lambda server: (round(server.busy, 2), server.queued), default=None)
+    busiest = max(loads.values(), key=lambda server: (min(server.busy, FULL), server.queued), default=None)
     if summary is not None and (summary.counts.offered or summary.latencies.ended):
         now = traffic.traffic_of(summary)
     else:
@@ -79,7 +80,7 @@ def facts_of(model: Model, now_ms: float, *, takes_clicks: bool = False) -> Load
         setting=periods[-1].setting,
         columns=traffic.columns_of(model, end),
         now=now,
-        marks=_marks(model, periods, end),
+        marks=_marks(periods, end),
         servers=_bars(model, loads, takes_clicks=takes_clicks),
         busiest=busiest.node if busiest else "",
         work=_work_of(busiest) if busiest else [],
@@ -87,23 +88,14 @@ def facts_of(model: Model, now_ms: float, *, takes_clicks: bool = False) -> Load
     )
 
 
-def _marks(model: Model, periods: list[Period], end: int) -> list[Mark]:
-    """Return a mark for each new setting, and for each server that has died without a command."""
-    changes = [
-        (at_ms, change_between(before, after), not set(after.faults) <= set(before.faults))
-        for (_, before), (at_ms, after) in pairwise(periods)
-    ]
-    marked = {
-        _column(at_ms + late_ms) for at_ms, _, is_fault in changes if is_fault for late_ms in (0, COLUMN_MS)
-    }
-    for name, node in model.nodes.items():
-        if node.state == "down" and node.gone_ms is not None and _column(node.gone_ms) not in marked:
-            changes.append((node.gone_ms, f"{name} died", True))
-    return [Mark(max(0, end - 1 - _column(at_ms)), label, is_fault) for at_ms, label, is_fault in changes]
-
-
-def _column(at_ms: float) -> int:
-    return int(at_ms // COLUMN_MS)
+def _marks(periods: list[Period], end: int) -> list[Mark]:
+    """Return a mark for each new setting. One in the column that still runs stands at the newest."""
+    marks = []
+    for (_, before), (at_ms, after) in pairwise(periods):
+        age = max(0, end - 1 - int(at_ms // COLUMN_MS))
+        is_fault = any(fault not in before.faults for fault in after.faults)
+        marks.append(Mark(age, change_between(before, after), is_fault))
+    return marks
 
 
 def _bars(model: Model, loads: dict[NodeId, ServerLoad], *, takes_clicks: bool) -> list[ServerBar]:

@@ -44,17 +44,25 @@ def labels_of(settings: Sequence[Setting]) -> list[str]:
             if part != "rate" and word not in USUAL and any(other.get(part, word) != word for other in worded)
         ]
         rate = words["rate"] + (" after the rush" if setting.is_after_rush else "")
-        labels.append(", ".join([rate, *differing, *setting.faults]))
+        parts = [rate, *differing, *_few(setting.faults)]
+        labels.append(", ".join(sorted(parts, key=lambda part: part == "processes")))  # a cut may take that
     return labels
+
+
+def _few(faults: Sequence[str]) -> Sequence[str]:
+    down = [fault for fault in faults if fault.endswith(" down")]
+    if len(down) <= 2:
+        return faults
+    return [f"{len(down)} down", *(fault for fault in faults if fault not in down)]
 
 
 def change_between(before: Setting, after: Setting) -> str:
     """Name what has changed."""
     if begun := [fault for fault in after.faults if fault not in before.faults]:
         return begun[0]
-    if before.faults != after.faults and before.servers == after.servers:
+    if before.faults != after.faults and words_of(before) == words_of(after):
         ended = next(fault for fault in before.faults if fault not in after.faults)
-        return f"{ended.split()[0]} back" if ended.endswith(("killed", "paused")) else "healed"
+        return f"{ended.split()[0]} back" if ended.endswith(("down", "paused")) else "healed"
     if after.demand is not None and bool(before.rush) != bool(after.rush):
         return "rush" if after.rush else "ends"
     old = words_of(before)

@@ -1,7 +1,8 @@
-"""The settings of the load and the cluster over time, as the lines in a model's log have changed them."""
+"""The settings of the load and the cluster over time, from a model's lines and its nodes' states."""
 
 from __future__ import annotations
 
+import math
 from functools import lru_cache
 from typing import NamedTuple
 
@@ -10,12 +11,13 @@ from msgspec.structs import replace
 
 from kvlab import stages
 from kvlab.errors import UserError
+from kvlab.messages import NodeId
 from kvlab.script import commands
 from kvlab.script.commands import Command, Load
 from kvlab.script.load_generator import KEYS, READS_PERCENT
 from kvlab.script.parse import parse_line
+from kvlab.trace import events as e
 from kvlab.trace.cluster_state import LINES_MAX, Model
-from kvlab.trace.events import ScriptLine
 
 
 class Demand(msgspec.Struct, frozen=True, kw_only=True):
@@ -54,17 +56,32 @@ class Period(NamedTuple):
 
 def periods_of(model: Model, now_ms: float) -> list[Period]:
     """Return each setting up to this time, oldest first. The first one is that of the cluster's start."""
-    lines = [(one.at_ms, _parsed(one.line)) for one in model.log if isinstance(one, ScriptLine)]
-    history = _History(_first_setting(model, [command for _, command in lines]), [*model.nodes])
-    for at_ms, command in lines:
-        history.end_loads(at_ms)
-        history.take(at_ms, command)
-    history.end_loads(now_ms)
-    return history.periods
+    lines = tuple(entry for entry in model.log if isinstance(entry, e.ScriptLine))
+    first, *later = _periods(_setting_of_config(model), tuple(model.nodes), lines, tuple(model.state_changes))
+    return [first, *(period for period in later if period.since_ms <= now_ms)]
 
 
 def setting_of(model: Model, now_ms: float) -> Setting:
     return periods_of(model, now_ms)[-1].setting
+
+
+@lru_cache(maxsize=4)
+def _periods(
+    first: Setting,
+    nodes: tuple[NodeId, ...],
+    lines: tuple[e.ScriptLine, ...],
+    changes: tuple[e.AnyEvent, ...],
+) -> list[Period]:
+    """Return all periods, also those that begin when the running loads end. `nodes` has all that ever ran."""
+    given = [_parsed(line.line) for line in reversed(lines)]
+    first_changes = {str(one.node): one for one in given if isinstance(one, commands.Add | commands.Remove)}
+    founders = [node for node in nodes if not isinstance(first_changes.get(node), commands.Add)]
+    history = _History(replace(first, servers=len(founders)))
+    for event in sorted((*lines, *changes), key=lambda event: event.at_ms):
+        history.end_loads(event.at_ms)
+        history.take(event.at_ms, _parsed(event.line) if isinstance(event, e.ScriptLine) else event)
+    history.end_loads(math.inf)
+    return history.periods
 
 
 @lru_cache(maxsize=2 * LINES_MAX)
@@ -76,15 +93,11 @@ def _parsed(line: str) -> Command | None:
         return None
 
 
-def _first_setting(model: Model, given: list[Command | None]) -> Setting:
+def _setting_of_config(model: Model) -> Setting:
     config, stage = model.config, stages.find(model.config.stage)
-    first_changes = {
-        str(one.node): one for one in reversed(given) if isinstance(one, commands.Add | commands.Remove)
-    }
-    joined = [name for name in model.nodes if isinstance(first_changes.get(name), commands.Add)]
     return Setting(
         store=f"{stage.label} {config.choice.upper()}" if stage.mirrored else stage.label,
-        servers=len(model.nodes) - len(joined),
+        servers=config.nodes,
         has_processes=any(node.port for node in model.nodes.values()),
         zones=config.zones,
         zone_delay_ms=config.zone_delay_ms,
@@ -96,8 +109,7 @@ def _first_setting(model: Model, given: list[Command | None]) -> Setting:
 class _History:
     """Follows the commands, and begins a period for each that changes the setting."""
 
-    def __init__(self, first: Setting, names: list[str]) -> None:
-        self._names = names
+    def __init__(self, first: Setting) -> None:
         self.periods = [Period(0.0, first)]
         self._loads: list[tuple[float, Demand]] = []  # with their ends, oldest first
         self._faults: dict[tuple[str, str], str] = {}  # by their kind and place
@@ -105,10 +117,11 @@ class _History:
     def end_loads(self, now_ms: float) -> None:
         """End the loads whose time is up."""
         for end_ms in sorted(end_ms for end_ms, _ in self._loads if end_ms <= now_ms):
+            first_goes_on = bool(self._loads) and self._loads[0][0] > end_ms
             self._loads = [load for load in self._loads if load[0] > end_ms]
-            self._begin(end_ms, self.periods[-1].setting, ends_rush=len(self._loads) == 1)
+            self._begin(end_ms, self.periods[-1].setting, ends_rush=first_goes_on and len(self._loads) == 1)
 
-    def take(self, at_ms: float, command: Command | None) -> None:
+    def take(self, at_ms: float, command: Command | e.AnyEvent | None) -> None:
         setting = self.periods[-1].setting
         match command:
             case Load():
@@ -125,25 +138,22 @@ class _History:
                 setting = replace(setting, quorums=(command.w or w, command.r or r))
             case commands.Add():
                 setting = replace(setting, servers=setting.servers + 1)
-            case commands.Remove(node):
+            case commands.Remove():
                 setting = replace(setting, servers=setting.servers - 1)
-                self._faults.pop(("node", str(node)), None)
             case _:
                 self._take_fault(command)
         self._begin(at_ms, setting)
 
-    def _take_fault(self, command: Command | None) -> None:
+    def _take_fault(self, command: Command | e.AnyEvent | None) -> None:
+        """Take a node's state from its events, because it can die without a command."""
         match command:
-            case commands.Blackout(None):
-                self._faults |= {("node", name): f"{name} killed" for name in self._names}
-            case commands.Kill(node) | commands.Blackout(node):
-                self._faults["node", str(node)] = f"{node} killed"
-            case commands.Pause(node):
-                self._faults["node", str(node)] = f"{node} paused"
-            case commands.Restart(node) | commands.Resume(node):
-                self._faults.pop(("node", str(node)), None)
-                if isinstance(command, commands.Restart):
-                    self._faults.pop(("service", str(node)), None)
+            case e.NodeKilled() | e.NodeDied():
+                self._faults["node", command.node] = f"{command.node} down"
+                self._faults.pop(("service", command.node), None)
+            case e.NodePaused():
+                self._faults["node", command.node] = f"{command.node} paused"
+            case e.NodeReady() | e.NodeResumed() | e.NodeLeft():
+                self._faults.pop(("node", command.node), None)
             case commands.ServiceTime(ms=ms, node=node):
                 self._faults["service", str(node)] = f"{node} takes {ms} ms"
             case commands.Partition():

@@ -49,14 +49,17 @@ class _Samples:
         return isinstance(other, _Samples) and self._ids == other._ids
 
 
-def summary_of(samples: Sequence[LoadSampled]) -> LoadSummary:
-    """Add up samples. Each frame asks for the same ones again, so the last results are kept."""
-    return _summary_of(_Samples(samples))
+def summary_of(samples: Sequence[LoadSampled], *, with_servers: bool = True) -> LoadSummary:
+    """Add up samples. Each frame asks for the same ones again, so the last results are kept.
+
+    In a large cluster, the servers take most of the time.
+    """
+    return _summary_of(_Samples(samples), with_servers)
 
 
 @lru_cache(maxsize=8)
-def _summary_of(key: _Samples) -> LoadSummary:
-    return summarize(key.samples)
+def _summary_of(key: _Samples, with_servers: bool) -> LoadSummary:
+    return summarize(sample if with_servers else replace(sample, servers=()) for sample in key.samples)
 
 
 def traffic_of(summary: LoadSummary) -> Traffic:
@@ -73,7 +76,7 @@ def traffic_of(summary: LoadSummary) -> Traffic:
 @lru_cache(maxsize=2 * COLUMNS)
 def _column_of(key: _Samples) -> Traffic:
     """A load may begin or end within a column. Its rates are about all of that time."""
-    requests = summarize(replace(sample, servers=()) for sample in key.samples)
+    requests = summary_of(key.samples, with_servers=False)
     return traffic_of(replace(requests, duration_ms=max(COLUMN_MS, requests.duration_ms)))
 
 

@@ -1,19 +1,22 @@
 """Trials: each setting that you have tried under load, with what it has measured.
 
-A trial leaves out its first moments, in which requests of the setting before still end. If that setting has
-left long queues, it also waits for them to drain. If they don't, its figures say so.
+A trial measures the second half of its time, because an overload needs some seconds to fill the queues. That
+half never has requests of the setting before. If that setting has left long queues, the trial also waits for
+them to drain. If they don't, its figures say so.
 """
 
 from __future__ import annotations
 
 import math
+from collections import defaultdict
+from itertools import pairwise
 from typing import NamedTuple, TypeAlias
 
 from kvlab.config import ClusterConfig
 from kvlab.lab.experiment.settings import Period, Setting, periods_of
 from kvlab.lab.experiment.traffic import summary_of
 from kvlab.trace.cluster_state import Model
-from kvlab.trace.events import LoadSampled
+from kvlab.trace.events import SAMPLE_MS, LoadSampled
 from kvlab.trace.request_counts import Latencies
 
 SETTLE_MS_MIN = 1000
@@ -53,33 +56,44 @@ class Trials:
     def __init__(self) -> None:
         self._earlier: tuple[Trial, ...] = ()  # of other clusters
         self._config: ClusterConfig | None = None
-        self._shown: tuple[Trial, ...] = ()
+        self._moment: tuple[Model, float] | None = None
         self._ended: dict[tuple[Period, float], Figures | None] = {}  # with the end of each
 
-    def follow(self, config: ClusterConfig, model: Model, now_ms: float) -> tuple[Trial, ...]:
-        """Return the trials up to this moment, oldest first. Another `config` object is another cluster."""
+    def follow(self, config: ClusterConfig, model: Model, now_ms: float) -> None:
+        """Go to this moment, and measure what has ended. Another `config` object is another cluster."""
         if config is not self._config:
-            kept = [trial._replace(is_running=False) for trial in self._shown if trial.figures is not None]
-            self._earlier = tuple(dict.fromkeys([*self._earlier, *kept]))[-TRIALS_MAX:]
+            kept = (trial._replace(is_running=False) for trial in self.rows() if trial.figures is not None)
+            self._earlier = tuple(dict.fromkeys(kept))[-TRIALS_MAX:]
             self._config, self._ended = config, {}
-        self._shown = tuple(self._of_cluster(model, now_ms)) if model.load_samples else ()
-        return (*(trial for trial in self._earlier if trial not in self._shown), *self._shown)
+        self._moment = model, now_ms
+        if model.load_samples:
+            self._measure_ended(model, periods_of(model, now_ms))
 
-    def _of_cluster(self, model: Model, now_ms: float) -> list[Trial]:
-        periods, trials = periods_of(model, now_ms), []
-        for i, period in enumerate(periods):
-            if period.setting.demand is None:
-                continue
-            before = periods[i - 1].setting
-            if period is periods[-1]:
-                trials.append(Trial(period.setting, period.since_ms, measure(model, before, period), True))
-                continue
-            key = period, periods[i + 1].since_ms
-            if self._ended.get(key) is None:
-                self._ended[key] = measure(model, before, *key)
-            if (figures := self._ended[key]) is not None:
-                trials.append(Trial(period.setting, period.since_ms, figures, False))
-        return trials
+    def rows(self) -> tuple[Trial, ...]:
+        """Return the trials up to that moment, oldest first."""
+        if self._moment is None or not self._moment[0].load_samples:
+            return self._earlier
+        model, periods = self._moment[0], periods_of(*self._moment)
+        own = [
+            Trial(period.setting, period.since_ms, figures, is_running=False)
+            for period, following in pairwise(periods)
+            if (figures := self._ended.get((period, following.since_ms))) is not None
+        ]
+        if (last := periods[-1]).setting.demand is not None:
+            own.append(
+                Trial(last.setting, last.since_ms, measure(model, periods[-2].setting, last), is_running=True)
+            )
+        return (*(trial for trial in self._earlier if trial not in own), *own)
+
+    def _measure_ended(self, model: Model, periods: list[Period]) -> None:
+        """After a jump in a recording, a period's samples may be gone. Then it waits until they're back."""
+        for before, period, following in zip(periods, periods[1:], periods[2:], strict=False):
+            key = period, following.since_ms
+            is_kept = model.load_samples[0].since_ms <= max(
+                period.since_ms + SETTLE_MS_MIN, key[1] - MEASURED_MS_MAX
+            )
+            if period.setting.demand is not None and key not in self._ended and is_kept:
+                self._ended[key] = measure(model, before.setting, *key)
 
 
 def measure(model: Model, before: Setting, period: Period, until_ms: float = math.inf) -> Figures | None:
@@ -93,11 +107,12 @@ def measure(model: Model, before: Setting, period: Period, until_ms: float = mat
         has_backlog = own[-1].at_ms < drained_ms + _settle_ms(model, period.setting) + MEASURED_MS_MIN
         if not has_backlog:
             clean_ms = max(clean_ms, drained_ms + _settle_ms(model, period.setting))
-    since_ms = max(clean_ms, own[-1].at_ms - MEASURED_MS_MAX)
+    half_ms = (own[-1].at_ms - period.since_ms) / 2
+    since_ms = max(clean_ms, own[-1].at_ms - min(max(MEASURED_MS_MIN + SAMPLE_MS, half_ms), MEASURED_MS_MAX))
     measured = [one for one in own if one.since_ms >= since_ms]
     if not measured or measured[-1].at_ms - measured[0].since_ms < MEASURED_MS_MIN:
         return None
-    summary = summary_of(measured)
+    summary = summary_of(measured, with_servers=False)
     if summary.served_share is None:
         return None
     return Figures(
@@ -105,7 +120,7 @@ def measure(model: Model, before: Setting, period: Period, until_ms: float = mat
         reads=_percentiles(summary.counts.reads),
         writes=_percentiles(summary.counts.writes),
         stale=summary.stale_share,
-        busiest=max((server.busy for server in summary.servers), default=None),
+        busiest=_highest_utilization(measured, summary.duration_ms),
         has_backlog=has_backlog,
     )
 
@@ -116,6 +131,14 @@ def _settle_ms(model: Model, setting: Setting) -> float:
         return SETTLE_MS_MIN
     patience_ms = demand.patience or CLIENT_TIMEOUTS * model.config.timeout_ms
     return max(SETTLE_MS_MIN, (1 + demand.retries) * patience_ms)
+
+
+def _highest_utilization(samples: list[LoadSampled], duration_ms: float) -> float | None:
+    busy_ms: defaultdict[str, float] = defaultdict(float)
+    for sample in samples:
+        for server in sample.servers:
+            busy_ms[server.node] += server.busy_ms
+    return max(busy_ms.values()) / duration_ms if busy_ms else None
 
 
 def _has_backlog(sample: LoadSampled) -> bool:

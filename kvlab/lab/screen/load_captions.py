@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from kvlab.facts.bottleneck import Bottleneck, describe_bottleneck, find_bottleneck
+from kvlab.facts.bottleneck import describe_bottleneck, find_bottleneck
 from kvlab.facts.load import LoadSummary
+from kvlab.lab.drawing.format_values import counted
 from kvlab.lab.experiment.facts import recent_summary
 from kvlab.lab.experiment.settings import periods_of
 from kvlab.lab.experiment.traffic import summary_of
@@ -15,49 +16,52 @@ from kvlab.lab.tabs.view_model import View
 JUDGED_MS_MIN = 1000
 """In less time, chance decides which server is the busiest."""
 LASTS_MS = 10_000
-STILL_QUEUED = 0.9
+STILL_QUEUED = 0.97
 """Queues that keep this share of their peak have not shrunk. Full ones vary a little."""
 DOWN = 0.5
 """A store is down if it serves less than this share."""
 
 
 def load_sentence(view: View) -> str:
-    """Name the bottleneck of the last seconds. Returns "" if no load is sampled."""
+    """Name the bottleneck of the last seconds. Returns "" if nothing is sampled."""
     summary = recent_summary(view.model, view.now_ms)
     if summary is None:
-        return ""
+        is_sampled = view.setting.demand is not None and (view.model.load_samples or view.loading)
+        return "Waiting for the load's figures." if is_sampled else ""
     if not view.in_state("up"):
         return "No node is up to take a request."
     if summary.duration_ms < JUDGED_MS_MIN:
-        return "The load has just begun."
+        return "Waiting for the load's figures." if view.setting.demand is not None else ""
     found = find_bottleneck(summary)
-    return " ".join(
-        filter(None, (describe_bottleneck(found), _unserved(summary, found), _capacity(view, summary, found)))
+    if summary.service_ms and found.measured < len(view.in_state("up")):  # it can't speak of all servers
+        silent = len(view.in_state("up")) - found.measured
+        return (
+            f"{counted(silent, 'running server')} didn't report a queue in time. {_unserved(summary)}".strip()
+        )
+    is_full = found.cause not in ("none", "unmeasured")
+    more = _capacity(view, summary) if is_full and not summary.counts.held_back else _unserved(summary)
+    return f"{describe_bottleneck(found)} {more}".strip()
+
+
+def _capacity(view: View, summary: LoadSummary) -> str:
+    """Say what the only server could do at best, if it gets more. Retries leave no room for it."""
+    service_ms = summary.servers[0].service_ms
+    if len(view.nodes) > 1 or summary.counts.retried or summary.offered_rate * service_ms <= 1000:
+        return ""
+    return f"It can handle at most {1000 / service_ms:,.0f} requests a second."
+
+
+def _unserved(summary: LoadSummary) -> str:
+    """Say why most of the unserved requests weren't served, unless they are few."""
+    counts = summary.counts
+    if summary.served_share is None or summary.served_share >= SERVED_WELL:
+        return ""
+    count, how = max(
+        (counts.failed, "got an error"),
+        (counts.late, "got no answer in time"),
+        (counts.held_back, "were never sent: this machine is too slow"),
     )
-
-
-def _capacity(view: View, summary: LoadSummary, found: Bottleneck) -> str:
-    """Say what the only server could do at best, if it's full and gets more."""
-    if (
-        len(view.nodes) > 1
-        or not summary.servers
-        or not summary.servers[0].service_ms
-        or found.retry_rate >= 1
-    ):
-        return ""
-    most = 1000 / summary.servers[0].service_ms
-    is_over = found.cause != "none" and summary.offered_rate > most
-    return f"It can handle at most {most:,.0f} requests a second." if is_over else ""
-
-
-def _unserved(summary: LoadSummary, found: Bottleneck) -> str:
-    """Say that requests fail although no server is full. Without it, all would seem well."""
-    share = summary.served_share
-    if found.cause not in ("none", "unmeasured") or share is None or share >= SERVED_WELL:
-        return ""
-    how = "got an error" if summary.counts.failed > summary.counts.late else "got no answer in time"
-    count = max(summary.counts.failed, summary.counts.late)
-    return f"But {count / summary.latencies.ended:.0%} of the requests {how}." if count else ""
+    return f"Of the requests, {count / summary.latencies.ended:.0%} {how}."
 
 
 def lasting_failure(view: View) -> str:
@@ -84,7 +88,9 @@ def lasting_failure(view: View) -> str:
     )
     last = [one for one in view.model.load_samples if one.at_ms >= view.now_ms - LASTS_MS]
     queued = [sum(server.queued for server in sample.servers) for sample in last]
-    has_lasted = seconds * 1000 >= LASTS_MS and (summary_of(last).served_share or 0) < DOWN
+    has_lasted = (
+        seconds * 1000 >= LASTS_MS and (summary_of(last, with_servers=False).served_share or 0) < DOWN
+    )
     if has_lasted and queued[-1] >= STILL_QUEUED * max(queued):
         return f"{over}, but the queues stay: a metastable failure."
     return f"{over}, but {queued[-1]:,} messages still wait."
@@ -102,6 +108,9 @@ def next_key(view: View) -> str:
         return "Up sends more customers, and B a short rush."
     if cause == "abandoned" and view.demand.retries:
         return "Down sends fewer customers, and T changes their retries."
+    figures = view.trials[-1].figures if view.trials else None
+    if cause == "abandoned" and figures is not None and figures.has_backlog:
+        return "The old queues are still there. l stops the load, so they drain."
     if view.stage.nodes_min == view.stage.nodes_max or view.is_fixed:
-        return "Would a faster server help? F tries it. Down sends fewer customers."
-    return "Would more servers help? N tries it. Down sends fewer customers."
+        return "Would a faster server help? F tries it."
+    return "Would more servers help? N tries it."

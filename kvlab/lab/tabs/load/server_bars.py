@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from kvlab.facts.bottleneck import FULL
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import fit, printable, size_of
-from kvlab.lab.drawing.spans import Span
+from kvlab.lab.drawing.spans import Line, Span
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DEAD, DIM, FAINT, GOOD, TEXT, faded, node_color
 from kvlab.lab.experiment.facts import LoadFacts, ServerBar
 from kvlab.lab.picture.shapes import Box, frame
@@ -24,6 +24,7 @@ FIGURES = 11
 PROCESS = 12
 """Columns for its CPU and memory."""
 BAR_MIN = 6
+CELL_WITH_BAR, CELL_WITH_NUMBER = 10, 6
 FULLEST_MAX = 8
 """Servers that get a bar below the grid."""
 STATES = {"down": "✗", "paused": "‖", "starting": "·"}
@@ -37,14 +38,11 @@ def draw(canvas: Canvas, facts: LoadFacts) -> None:
     if len(servers) <= inside.height:
         y = _rows(canvas, 0, "servers", servers, facts)
     else:
-        name = Span(f"{len(servers)} servers", TEXT, bold=True)
-        full = [Span("  ! ", BAD, bold=True), Span("full")]
-        busy = [Span("  · ", GOOD), Span(f"below {LOW:.0%}"), Span("  ■ ", GOOD), Span("busier")]
-        title(canvas, 0, *([[name, *busy, *full], [name, *full]] if facts.has_bars else []), [name])
+        title(canvas, 0, *_grid_titles(facts, _cell_width(inside, len(servers))))
         y = 1 + _grid(inside, servers)
         room = min(FULLEST_MAX, canvas.height - y - 2)
         if room > 0 and facts.has_bars:
-            busiest = sorted(servers, key=lambda one: (-round(one.busy or 0, 2), -one.queued))
+            busiest = sorted(servers, key=lambda one: (-min(one.busy or 0, FULL), -one.queued))
             y = _rows(canvas, y, "busiest", busiest[:room], facts)
     if facts.work and canvas.height - y - 2 >= 2:
         _work(canvas, y, facts)
@@ -66,7 +64,7 @@ def _edge(canvas: Canvas, y: int, name: str, columns: str = "") -> None:
     """Begin a section of the frame, with its name on the left and its columns on the right."""
     if y:
         canvas.put(0, y, f"├{'─' * (canvas.width - 2)}┤", FAINT)
-    title(canvas, y, [Span(fit(name, canvas.width - len(columns) - 5), TEXT, bold=True)])
+    title(canvas.part(0, 0, canvas.width - len(columns)), y, [Span(name, TEXT, bold=True)])
     if columns:
         canvas.put(canvas.width - 2 - len(columns), y, f"{columns} ", DIM)
 
@@ -87,7 +85,8 @@ def _rows(canvas: Canvas, top: int, name: str, servers: Sequence[ServerBar], fac
     has_zones = facts.setting.zones > 1
     left = 3 + max((len(one.node) for one in servers), default=0) + (3 if has_zones else 0)
     room = canvas.width - 2 - left
-    with_process = facts.setting.has_processes and (not facts.has_bars or room >= BAR_MIN + FIGURES + PROCESS)
+    needed = (FIGURES if facts.has_bars else 0) + (BAR_MIN if facts.has_bars and facts.setting.demand else 0)
+    with_process = facts.setting.has_processes and room >= needed + PROCESS
     room -= PROCESS if with_process else 0
     heads = f"{'busy':>5}{'queue':>6}" if facts.has_bars else ""
     _edge(canvas, top, name, heads + (f"{'CPU':>5}{'memory':>7}" if with_process else ""))
@@ -117,23 +116,41 @@ def _rows(canvas: Canvas, top: int, name: str, servers: Sequence[ServerBar], fac
     return top + 1 + len(servers)
 
 
+def _grid_titles(facts: LoadFacts, cell: int) -> list[Line]:
+    name = Span(f"{len(facts.servers)} servers", TEXT, bold=True)
+    if not facts.has_bars:
+        return [[name]]
+    full = [Span("  ! ", BAD, bold=True), Span("full")]
+    busy = [Span("  · ", GOOD), Span(f"below {LOW:.0%}"), Span("  ■ ", GOOD), Span("busier")]
+    return [[name, *(busy if cell < CELL_WITH_BAR else []), *full], [name, *full], [name]]
+
+
+def _grid_rows(canvas: Canvas) -> int:
+    return max(1, canvas.height * 2 // 3)
+
+
+def _cell_width(canvas: Canvas, count: int) -> int:
+    """Return the width of the largest cell with which all servers fit."""
+    widths = (CELL_WITH_BAR, CELL_WITH_NUMBER, 2)
+    return next((cell for cell in widths if (canvas.width + 1) // cell * _grid_rows(canvas) >= count), 1)
+
+
 def _grid(canvas: Canvas, servers: Sequence[ServerBar]) -> int:
-    """Draw a cell for each server, in order, as large as two thirds of the rows allow. Returns its rows."""
-    rows = max(1, canvas.height * 2 // 3)
-    cell = next((size for size in (10, 6, 2) if (canvas.width + 1) // size * rows >= len(servers)), 1)
+    """Draw a cell for each server, in order. Returns how many rows that took."""
+    rows, cell = _grid_rows(canvas), _cell_width(canvas, len(servers))
     per_row = max(1, (canvas.width + (cell > 1)) // cell)
     if per_row // 10 * 10 * rows >= len(servers):  # then you can count to a server
         per_row = per_row // 10 * 10
     for i, one in enumerate(servers):
         x, y = i % per_row * cell, i // per_row
         click, color = one.click, _color(one.busy or 0)
-        if cell > 2:
+        if cell >= CELL_WITH_NUMBER:
             x = canvas.put(x, y, f"{one.node[1:]:>3} ", DIM if one.state == "up" else DEAD, click=click)
         if one.state != "up":
             canvas.put(x, y, STATES[one.state], DEAD, bold=True, click=click)
         elif one.busy is None:
             canvas.put(x, y, "○", DIM, click=click)
-        elif cell == 10:
+        elif cell == CELL_WITH_BAR:
             _bar(canvas, x, y, 5, one.busy, color, click)
             canvas.put(x + 5, y, "!" if one.busy >= FULL else "", BAD, bold=True, click=click)
         elif one.busy >= FULL:

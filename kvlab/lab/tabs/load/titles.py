@@ -18,7 +18,7 @@ def title(canvas: Canvas, y: int, *wordings: Line) -> None:
 
 def whole_ms(ms: float) -> str:
     """Format a latency without its unit: 1,200 or 12 or 3.6 or 0.04."""
-    return f"{ms:,.{0 if ms >= 10 else 1 if ms >= 0.1 else 2}f}"
+    return f"{ms:,.{0 if ms >= 9.95 else 1 if ms >= 0.1 else 2}f}"
 
 
 def percent(share: float) -> str:
