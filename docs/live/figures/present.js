@@ -27,6 +27,10 @@ const STEPS = {
   three_copies: [0, 1, 2].map((i) => `[data-press="token ${i}"]`).concat('[data-press="server n3"]', '[data-press="server n4"]', ".kv-main"),
   overlap: ["n1", "n2", "n2", "n3"].map((node) => `[data-press="replica ${node}"]`),
   rumor: [".kv-main", ".kv-ten", ".kv-main", ".kv-ten", ".kv-main", ".kv-ten", ".kv-main"],
+  more_customers: Array(4).fill("[type=range]"),
+  more_servers: [...Array(4).fill("[type=range]"), ".kv-rule input"],
+  cost_of_waiting: ["[type=range]", "[type=range]", ".kv-rule input"],
+  fifty_servers: Array(2).fill("[type=range]"),
   trees: ["[data-way=changed]", ...[0, 1, 2, 3].map((level) => `.kv-differs[data-press^="${level} "]`), "[data-way=wiped]", '[data-press="0 0"]'],
 };
 

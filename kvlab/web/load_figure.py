@@ -1,0 +1,232 @@
+"""The figure of a load test: the reader chooses a setting, and new servers get that load for some seconds.
+
+The page calls `start`, and then `advance` until a frame `is_over`. A setting always gives the same frames,
+however fast the browser is. All their numbers come from facts/load.py and facts/bottleneck.py.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Any
+
+import msgspec
+from msgspec.structs import replace
+
+from kvlab import config_check
+from kvlab.config import BOOK_SERVICE_MS, ClusterConfig
+from kvlab.design.loader import declared
+from kvlab.errors import KvlabError
+from kvlab.facts.bottleneck import FULL, describe_bottleneck, find_bottleneck
+from kvlab.facts.load import LoadSummary, last_samples, summarize
+from kvlab.script.commands import Command, Load
+from kvlab.script.parse import parse_line
+from kvlab.script.session import ScriptSession
+from kvlab.trace.events import SAMPLE_MS, Event, LoadSampled
+from kvlab.world.sim import SimWorld
+
+TEST_MS = 6000
+WINDOW_MS = 4000
+"""A frame sums up this much time. So the last one leaves out the start, when all queues were empty."""
+PATIENCE_MS = 300
+KEYS = 1000
+SENTENCE_FROM_MS = 1000
+"""In a shorter time, chance decides which server is full."""
+
+
+class Setting(msgspec.Struct, frozen=True):
+    """One position of the slider. `config` has fields of ClusterConfig, and `rate` is requests per second."""
+
+    label: str
+    config: dict[str, Any]
+    rate: int
+
+
+class Switch(msgspec.Struct, frozen=True):
+    """A second control. While it's on, the `command` runs before the load, and `hot` is that of the load."""
+
+    label: str = ""
+    command: str = ""
+    hot: float | None = None
+
+
+class LoadPlan(msgspec.Struct, frozen=True, kw_only=True):
+    """One use of the figure. `slider` names the slider, and `column` its settings in the table."""
+
+    chapter: str
+    task: str
+    how: str
+    slider: str
+    column: str
+    settings: tuple[Setting, ...]
+    own_settings: tuple[Setting, ...] = ()
+    """Those for the reader's file, if they are others. That file replaces their `stage`."""
+    switch: Switch = Switch()
+
+
+class DrawnQueue(msgspec.Struct, frozen=True):
+    """A server, with its utilization from 0 to 1, and the jobs that wait for it now."""
+
+    name: str
+    busy: float
+    queued: int
+    is_full: bool
+
+
+class LoadFrame(msgspec.Struct, frozen=True, kw_only=True):
+    """What the page draws. Rates are per second. A latency is None if too few requests were served."""
+
+    seconds: float
+    is_over: bool
+    offered: float
+    served: float
+    unserved: float
+    served_share: float | None
+    """None if no request has ended yet. Then there are no latencies either."""
+    p50_ms: float | None
+    p99_ms: float | None
+    servers: list[DrawnQueue]
+    said: str
+
+
+class LoadTest:
+    """Simulated servers under a load. No node's events are traced, because that would be slow."""
+
+    def __init__(self, config: ClusterConfig, commands: Sequence[Command], load: Load) -> None:
+        self.samples: list[LoadSampled] = []
+        self._world = SimWorld(config_check.checked(config))
+        self._world.tell_prints()
+        self._world.watch(self._observe, traffic=False)
+        self._running = self._world.submit(lambda _: self._run([*commands, load]))
+
+    async def _run(self, commands: Sequence[Command]) -> None:
+        await self._world.start()
+        session = ScriptSession(self._world)
+        for command in commands:
+            await session.do(command)
+
+    def _observe(self, event: Event) -> None:
+        if isinstance(event, LoadSampled):
+            self.samples.append(event)
+
+    def advance(self) -> LoadFrame:
+        """Run to the next sample. Raises KvlabError if the nodes' code fails."""
+        world, count = self._world, len(self.samples)
+        while len(self.samples) == count:
+            if self._running.done():
+                self._running.result()
+                raise KvlabError("this test is over")
+            world.run_to(world.at_ms() + SAMPLE_MS)
+            if world.crash:
+                raise KvlabError(world.crash)
+        measured_ms = round(self.samples[-1].at_ms - self.samples[0].since_ms)
+        return _frame_of(summarize(last_samples(self.samples, WINDOW_MS)), measured_ms)
+
+
+def _frame_of(summary: LoadSummary, measured_ms: int) -> LoadFrame:
+    is_certain = measured_ms >= SENTENCE_FROM_MS
+    return LoadFrame(
+        seconds=measured_ms / 1000,
+        is_over=measured_ms >= TEST_MS,
+        offered=round(summary.offered_rate, 1),
+        served=round(summary.served_rate, 1),
+        unserved=round(summary.per_second(summary.latencies.unserved), 1),
+        served_share=summary.served_share,
+        p50_ms=summary.p50_ms,
+        p99_ms=summary.p99_ms,
+        servers=[
+            DrawnQueue(server.node, round(server.busy, 4), server.queued, is_certain and server.busy >= FULL)
+            for server in summary.servers
+        ],
+        said=_sentence_of(summary) if is_certain else "The first customers arrive …",
+    )
+
+
+def _sentence_of(summary: LoadSummary) -> str:
+    """Name the bottleneck. Servers may also have room because they refuse, hang or forget, so say that."""
+    bottleneck, counts, ended = find_bottleneck(summary), summary.counts, summary.latencies.ended
+    said = [describe_bottleneck(bottleneck)]
+    if counts.late and bottleneck.cause == "none":
+        said.append(f"{_percent(counts.late / ended)} of requests got no answer in time.")
+    if counts.failed:
+        said.append(f"{_percent(counts.failed / ended)} of requests got an error.")
+    if summary.stale_share:
+        said.append(f"{_percent(summary.stale_share)} of reads missed a write.")
+    return " ".join(said)
+
+
+def _percent(share: float) -> str:
+    return "Under 1%" if share < 0.01 else f"{math.floor(100 * share)}%"
+
+
+class LoadFigure:
+    """An answer with a `problem` says why the reader's file can't run."""
+
+    _test: LoadTest
+
+    def __init__(self, plan: LoadPlan) -> None:
+        self._plan = plan
+        self._own_settings = plan.own_settings or plan.settings
+        self._own_file = Path(f"mydb_{int(plan.chapter[:2])}.py")
+
+    def begin(self) -> dict[str, Any]:
+        """Return the controls, and the last frame of the first setting."""
+        plan = self._plan
+        return {
+            "element": "load-test",
+            "chapter": plan.chapter,
+            "task": plan.task,
+            "how": plan.how,
+            "slider": plan.slider,
+            "column": plan.column,
+            "switch": plan.switch.label,
+            "settings": [setting.label for setting in plan.settings],
+            "own_settings": [setting.label for setting in self._own_settings],
+            "rate_max": max(setting.rate for setting in plan.settings),
+            "service_ms": BOOK_SERVICE_MS,
+            "patience_ms": PATIENCE_MS,
+            "frame_ms": SAMPLE_MS,
+            "seconds": TEST_MS // 1000,
+            "window_s": WINDOW_MS // 1000,
+            "frame": self.result(0),
+        }
+
+    def result(self, position: int, is_on: bool = False) -> LoadFrame:
+        """Run a whole test of our database, and return its last frame."""
+        test = self._test_of(self._plan.settings[position], is_on)
+        while not (frame := test.advance()).is_over:
+            pass
+        return frame
+
+    def start(self, position: int, is_on: bool = False, text: str | None = None) -> dict[str, str]:
+        """Start the test of a setting, with the switch on or off. `text` is the reader's file."""
+        try:
+            setting = self._plan.settings[position] if text is None else self._own_setting(position, text)
+            self._test = self._test_of(setting, is_on)
+        except KvlabError as error:
+            return {"problem": str(error)}
+        return {}
+
+    def advance(self) -> LoadFrame | dict[str, str]:
+        """Return the next frame."""
+        try:
+            return self._test.advance()
+        except KvlabError as error:
+            return {"problem": str(error)}
+
+    def _own_setting(self, position: int, text: str) -> Setting:
+        file = self._own_file
+        if not file.exists() or file.read_bytes() != text.encode():
+            file.write_bytes(text.encode())
+        setting = self._own_settings[position]
+        return replace(setting, config=setting.config | {"stage": declared(file)})
+
+    def _test_of(self, setting: Setting, is_on: bool) -> LoadTest:
+        switch = self._plan.switch if is_on else Switch()
+        config = ClusterConfig(service_ms=BOOK_SERVICE_MS, **setting.config)
+        # The load outlasts the test, so the last frame still has its queues.
+        load = Load(
+            setting.rate, 2 * TEST_MS, keys=KEYS, arrivals="random", patience=PATIENCE_MS, hot=switch.hot
+        )
+        return LoadTest(config, [parse_line(switch.command)] if switch.command else [], load)

@@ -1,0 +1,60 @@
+"""A reader runs load tests in a lesson: of our database, and of their own file."""
+
+from __future__ import annotations
+
+import json
+
+from playwright.sync_api import Locator, Page, expect
+
+from tests.site.lessons import PATIENCE_MS, says
+from tests.web.plain_store import STORE
+
+
+def open_figure(page: Page) -> Locator:
+    page.set_viewport_size({"width": 390, "height": 844})
+    page.goto("chapters/01_hashmap/lesson/", wait_until="domcontentloaded")
+    figure = page.locator('[data-figure="more_customers"]')
+    says(figure, "n1 isn't full")
+    return figure
+
+
+def save_file(page: Page, text: str) -> None:
+    page.evaluate("work => localStorage.setItem('kvlab-exercise-mydb-1', work)", json.dumps({"text": text}))
+
+
+def test_keyboard_turns_up_the_load_until_the_server_drowns(quiet_page: Page) -> None:
+    figure = open_figure(quiet_page)
+    expect(figure.locator(".kv-load")).to_contain_text("This was recorded")
+    expect(figure.get_by_label("Run your file")).to_have_count(0)
+    assert quiet_page.request.get(figure.get_by_role("link", name="a model").get_attribute("href") or "").ok
+    figure.get_by_role("slider").press("End")
+    says(figure, "100% of its work is for customers who have left")
+    expect(figure.get_by_role("button", name="Run")).to_be_visible(timeout=PATIENCE_MS)
+    picture = figure.locator(".kv-picture")
+    for words in "100% busy", "0/s, 0%", "∞ and ∞", "46/s, 100%":
+        expect(picture).to_contain_text(words)
+
+    figure.get_by_role("slider").press("ArrowLeft")
+    says(figure, "n1 is")
+    figure.get_by_role("button", name="Stop").click()
+    expect(picture.get_by_text("?")).to_have_count(6)  # three rows have no whole test
+    figure.get_by_role("button", name="Start over").click()
+    expect(picture.get_by_text("?")).to_have_count(8)
+    expect(figure.get_by_role("slider")).to_have_value("0")
+
+
+def test_readers_file_gets_its_error_and_runs_after_the_repair(quiet_page: Page) -> None:
+    quiet_page.goto("glossary/")
+    save_file(quiet_page, STORE.replace("return self.store.get(key)", "while True: pass"))
+    figure = open_figure(quiet_page)
+    own = figure.get_by_label("Run your file")
+    own.check()
+    says(figure, "line 8")
+    says(figure, "never returns")
+
+    save_file(quiet_page, STORE.replace("self.store.get(key)", "None"))
+    figure.get_by_role("button", name="Run").click()
+    says(figure, "of reads missed a write")
+    expect(figure.locator(".kv-load")).to_contain_text("your own file")
+    own.uncheck()
+    expect(figure.locator(".kv-said")).to_have_text("n1 isn't full: it's 23% busy.")
