@@ -32,7 +32,8 @@ class Bottleneck(msgspec.Struct, frozen=True):
     slow        they have a longer service time than the cluster
     key         `share` of their work is for this `key`
     abandoned   `share` of their work is for requests whose clients have stopped waiting
-    kind        nothing stands out. The largest `share` of their work is this `kind` of message or request
+    kind        nothing stands out. The largest `share` of their work is this `kind` of message or request.
+                It's "" if they haven't finished any job
     """
 
     cause: Cause
@@ -52,13 +53,15 @@ def find_bottleneck(summary: LoadSummary) -> Bottleneck:
     measured = len(summary.servers)
     if not measured:
         return Bottleneck("unmeasured")
-    full = [server for server in summary.servers if server.busy >= FULL and server.work_ms]
+    full = [server for server in summary.servers if server.busy >= FULL]
     if not full:
         busiest = max(summary.servers, key=lambda server: server.busy)
         return Bottleneck("none", (busiest.node,), measured, busiest.busy)
     names, work_ms = tuple(server.node for server in full), sum(server.work_ms for server in full)
     if len(full) == 1 and measured > 1 and full[0].service_ms > summary.service_ms:
         return Bottleneck("slow", names, measured, service_ms=full[0].service_ms)
+    if not work_ms:
+        return Bottleneck("kind", names, measured)
     key, key_ms = _hottest_key(full)
     abandoned = sum(server.abandoned_ms for server in full) / work_ms
     # While other servers have room, a hot key is the news. It also makes the clients of its servers leave.
@@ -95,7 +98,7 @@ def describe_bottleneck(found: Bottleneck) -> str:
     if found.cause == "key":
         return f"{work} for one key, {quoted(found.key)}."
     if found.cause == "kind":
-        return f"{work} for {found.kind}."
+        return f"{work} for {found.kind}." if found.kind else f"{_full_servers(found)}."
     retries = f" Retries add {found.retry_rate:,.0f} requests a second." if found.retry_rate >= 1 else ""
     return f"{work} for customers who have left.{retries}"
 

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from kvlab.facts.bottleneck import describe_bottleneck, find_bottleneck
+from kvlab.facts.bottleneck import Bottleneck, describe_bottleneck, find_bottleneck
 from kvlab.facts.load import last_samples, summarize
 from kvlab.trace.events import LoadSampled
 from kvlab.trace.request_counts import Latencies
@@ -91,6 +91,19 @@ def test_hot_key_fills_its_replicas_while_the_others_have_room(stage):
     replicas = run(f"cluster stage={stage} nodes=20\nexpect replicas key:1 = n1").failure.found.split()
     assert (found.cause, found.key, sorted(found.servers)) == ("key", b"key:1", sorted(replicas))
     assert found.share > 0.7
+
+
+@pytest.mark.parametrize(
+    ("full", "said"), [(3, "n1, n2 and n3 are full"), (4, "4 of 9 running servers are full")]
+)
+def test_sentence_names_a_few_servers_and_counts_more(full, said):
+    found = Bottleneck("kind", tuple(f"n{i + 1}" for i in range(full)), 9, 0.4, kind="fetch")
+    assert describe_bottleneck(found) == f"{said}, and 40% of their work is for fetch."
+
+
+def test_server_in_the_middle_of_one_long_job_has_no_work_to_name():
+    text = f"stage=1 service-time=1s\nat 0s put k {'v' * 20_000}\nat 0s load 1/s for 3s"
+    assert describe_bottleneck(find_bottleneck(second_before(2000, text))) == "n1 is full."
 
 
 def test_reply_of_a_design_counts_for_its_method():
