@@ -94,7 +94,8 @@ class LoadMeter:
 
     def remember(self, op: OpId, attempt: Attempt) -> None:
         """Note which attempt the operation `op` is."""
-        self._attempts[op] = attempt
+        if self._sampler is not None:  # only the sampler forgets attempts
+            self._attempts[op] = attempt
 
     async def collect(self) -> None:
         """Fetch what the running nodes have done."""

@@ -111,6 +111,7 @@ def test_failures_are_retried_and_never_look_fast():
     (load,) = figures(f"{ONE_SERVER}at 0s load 50/s for 2s retries=2\nat 1495ms kill n1")
     assert (load.offered, load.served, load.failed, load.retried) == (100, 75, 25, 50)
     assert (load.p50_ms, load.p99_ms, load.mean_ms) == (10, None, None)
+    assert str(load).startswith("100 offered, 75 served, 25 failed, 50 retries; p50 10.0 ms, p99 not served")
 
 
 def test_request_without_an_answer_is_late_also_without_patience():
