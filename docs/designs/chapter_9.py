@@ -58,6 +58,7 @@ class Dynamo(kvlab.Node):
     def __init__(self):
         self.ring = sorted((self.hash(f"{node}#{i}"), node)
                            for node in self.nodes for i in range(TOKENS))
+        self.owners = [node for _, node in self.ring]  # one for each token
         self.beats = dict.fromkeys(self.nodes, 0)  # the highest heartbeats
         self.heard = dict.fromkeys(self.nodes, 0.0)  # when each last went up
         self.hints = {}  # by key: the replicas that I still owe it to
@@ -116,8 +117,8 @@ class Dynamo(kvlab.Node):
     def walk(self, key):
         """Return each server once, clockwise from the key."""
         start = bisect(self.ring, (self.hash(key),))
-        clockwise = self.ring[start:] + self.ring[:start]
-        return list(dict.fromkeys(node for _, node in clockwise))
+        clockwise = self.owners[start:] + self.owners[:start]
+        return list(dict.fromkeys(clockwise))
 
     @kvlab.replicas
     def replicas(self, key):
