@@ -22,6 +22,10 @@ from kvlab.text.script_words import to_bytes
 from kvlab.usercode.host import OwnHost
 from kvlab.usercode.load_file import PieceError, PieceFailed, failed
 
+MODELED_CHECK_EVERY = 16
+"""With a service time, a node checks its @kvlab.replicas at its first request, and then at one in this many.
+Such a run has thousands of requests, and that method may go through all servers."""
+
 
 class Requests(ABC):
     """What stages/protocols.py asks of a stage for its clients. Your Node does it."""
@@ -29,6 +33,7 @@ class Requests(ABC):
     def __init__(self, host: OwnHost, yours: Node, packer: Packer) -> None:
         self.host, self.yours, self._packer = host, yours, packer
         self._nodes = [member.node for member in host.ring.members]
+        self._requests = 0
         self._placing = next(iter(marked(type(yours), REPLICAS)), "")
         self._believing = next(iter(marked(type(yours), ALIVE)), "")
         if (takes_a_context(type(yours)), bool(self._placing)) != (host.stage.contexts, host.stage.places):
@@ -128,8 +133,9 @@ class Requests(ABC):
         return Decided(Verdict.DONE)
 
     def _for_client(self, method: Callable[..., Work[Any]], key: Key, *args: object) -> Work[Any]:
-        if self._placing:  # so a mistake in it shows in each run, also if no picture or check asks
-            self.replicas(key)
+        if self._placing and (self.host.queue is None or self._requests % MODELED_CHECK_EVERY == 0):
+            self.replicas(key)  # so a mistake in it shows in each run, also if no picture or check asks
+        self._requests += 1
         return self.serve(method, text_of(key), *args)
 
     def _wrong(self, method: str, result: object, expected: str) -> PieceFailed:

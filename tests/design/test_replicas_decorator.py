@@ -91,6 +91,17 @@ def test_wrong_answer_is_a_bug_of_the_first_request_whether_watched_or_not(simul
 
 
 @pytest.mark.parametrize(
+    ("service_ms", "right_keys", "first_failure"), [(0, 1, 1), (1, 0, 0), (1, 1, 16), (1, 16, 16)]
+)
+def test_with_a_service_time_one_request_in_16_is_checked(simulate, service_ms, right_keys, first_failure):
+    answer = f"['n2', 'n3'] if int(key) < {right_keys} else []"
+    world, _ = simulate(naming(answer), nodes=3, service_ms=service_ms)
+    outcomes = [world.run(world.put(b"%d" % number, b"milk")).outcome for number in range(18)]
+    assert outcomes.index("unknown") == first_failure
+    assert "`owners` has returned []" in world.bug
+
+
+@pytest.mark.parametrize(
     ("body", "said"),
     [
         (naming("[]").replace("def owners", "async def owners"), "without `async`"),
