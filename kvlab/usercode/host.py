@@ -24,6 +24,8 @@ T = TypeVar("T")
 class OwnHost(Host):
     """A node that runs the reader's code, from its start to its end."""
 
+    shared_types = frozenset()  # the reader may put anything into a message, and only decoding checks it
+
     def __init__(self, member: Member, stage: Stage, config: ClusterConfig, *rest: Any, **more: Any) -> None:
         self._files = self.files_of(config)
         self._changes = 0

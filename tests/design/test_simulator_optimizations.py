@@ -7,8 +7,11 @@ from pathlib import Path
 import pytest
 
 import kvlab
+from kvlab.config import ClusterConfig
 from kvlab.script.run import config_of, run_scenario
 from kvlab.script.validate import read_scenario
+from kvlab.trace.events import Believed
+from kvlab.world.host import Host
 from kvlab.world.sim import SimWorld
 
 PLANS = sorted(Path(__file__).parents[2].glob("bench/plans/*-short.scenario"))
@@ -46,3 +49,23 @@ def test_a_restart_loads_an_edit_of_a_file_that_was_long_unchanged(design, monke
         cluster.kill("n1")
         cluster.restart("n1")
         assert cluster.get("k").value == "new"
+
+
+def events_of_gossip():
+    world, told = SimWorld(ClusterConfig(stage=9, seed=3)), []
+    world.watch(told.append)
+
+    async def main():
+        async with world:
+            await world.kill("n2")
+            await world.sleep(2)
+
+    world.run(main())
+    return told
+
+
+def test_gossip_that_is_not_decoded_gives_the_same_events(monkeypatch):
+    shared = events_of_gossip()
+    monkeypatch.setattr(Host, "shared_types", frozenset())
+    assert any(type(event) is Believed for event in shared)
+    assert events_of_gossip() == shared
