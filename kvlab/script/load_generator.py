@@ -31,6 +31,7 @@ from kvlab.trace.events import SAMPLE_MS
 from kvlab.trace.request_counts import RequestCounts
 from kvlab.trace.time_series import percentile
 from kvlab.world.control_messages import Result
+from kvlab.world.coroutine_stepping import wake
 from kvlab.world.world import World
 
 IN_FLIGHT_MAX = 512
@@ -248,11 +249,7 @@ class LoadGenerator:
         if patience_ms is None:
             result = await self._perform(request)
         else:
-            task = asyncio.ensure_future(self._perform(request))
-            self._attempts.add(task)
-            task.add_done_callback(self._attempts.discard)
-            await asyncio.wait([task], timeout=patience_ms / 1000)
-            result = task.result() if task.done() else None
+            result = await self._perform_within(request, patience_ms)
         if result is not None:
             self.outcomes.add(result)
         if result is None or result.outcome is not Outcome.OK:
@@ -260,6 +257,18 @@ class LoadGenerator:
         elif request.kind == "put":
             self._staleness.acknowledge(request.key, request.value, attempt.began_ms, self._world.at_ms())
         return result
+
+    async def _perform_within(self, request: Request, patience_ms: int) -> Result | None:
+        """Return the result, or None if it comes too late. `asyncio.wait` would take longer."""
+        loop = asyncio.get_running_loop()
+        task, ended = asyncio.ensure_future(self._perform(request)), loop.create_future()
+        self._attempts.add(task)
+        task.add_done_callback(self._attempts.discard)
+        task.add_done_callback(lambda _: wake(ended))
+        timer = loop.call_later(patience_ms / 1000, wake, ended)
+        await ended
+        timer.cancel()
+        return task.result() if task.done() else None
 
     # -- counting --------------------------------------------------------------------------------
 

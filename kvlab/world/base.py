@@ -162,7 +162,8 @@ class BaseWorld(ABC):
 
     def up(self) -> list[NodeId]:
         """Return the nodes that are up."""
-        return [name for name, info in self.nodes.items() if info.state is NodeState.UP]
+        up = NodeState.UP  # a load asks for each request, and in Python 3.11 this lookup is slow
+        return [name for name, info in self.nodes.items() if info.state is up]
 
     def _zone_of(self, node: NodeId) -> str:
         return self.nodes[node].member.zone if node in self.nodes else ""
