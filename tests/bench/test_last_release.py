@@ -6,11 +6,15 @@ import sys
 
 import pytest
 
-from bench import site_waits
+from bench import load, site_waits
 from bench.cases import TIMING
 from bench.simulator import ROOT, unpack_release
 
-SCRIPTS = {"simulator": (ROOT / "bench" / "replay.py").read_text(encoding="utf-8"), "cases": TIMING}
+SCRIPTS = {
+    "simulator": (ROOT / "bench" / "replay.py").read_text(encoding="utf-8"),
+    "cases": TIMING,
+    "load": load.FUZZING + load.LOADING,
+}
 
 
 @pytest.mark.processes
