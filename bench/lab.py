@@ -21,6 +21,7 @@ import sys
 import tempfile
 import termios
 import time
+from collections import defaultdict
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -67,7 +68,7 @@ BUSY_RATE = 5000  # events per second
 LARGE_RATE = 100  # operations per second, which five servers can serve
 LARGE_TABS = {"1": "Many clients", "5": "p99"}
 """The key of each tab, and a text in it."""
-LARGE_AT_MOST = 2
+LARGE_ROUNDS, LARGE_AT_MOST = 3, 2
 PORT = 7431
 """The port of the first node. The writing program uses it, and the other nodes' ports follow."""
 
@@ -229,22 +230,22 @@ def _loaded() -> Iterator[Figure]:
 
 def _large() -> Iterator[Figure]:
     """Compare a key on 100 simulated servers with one on 5, under the same load. It draws the open tab."""
-    for tab, sign in LARGE_TABS.items():
-        slowest_ms = []
-        for nodes in (5, 100):
-            lab = Terminal("lab", "9", "--world", "sim", "--nodes", str(nodes), "--service-time", "5ms")
-            lab.wait_for(AT_REST, lab.started)
-            lab.press(f":load {LARGE_RATE}/s for 10m arrivals=random reads=80%\r")
-            lab.watch(2)
+    slowest_ms: defaultdict[tuple[str, int], list[float]] = defaultdict(list)
+    for nodes in (5, 100) * LARGE_ROUNDS:
+        lab = Terminal("lab", "9", "--world", "sim", "--nodes", str(nodes), "--service-time", "5ms")
+        lab.wait_for(AT_REST, lab.started)
+        lab.press(f":load {LARGE_RATE}/s for 10m arrivals=random reads=80%\r")
+        lab.watch(2)
+        for tab, sign in LARGE_TABS.items():
             lab.press(tab)
-            lab.watch(2)
-            what = f"lab: key to tab {tab} in a load, {nodes} servers, p95 of 40"
-            figure = _slowest(what, _returns(lab, sign))
-            yield figure
-            slowest_ms.append(figure.runs[0])
-            lab.close()
-        few, many = slowest_ms
-        yield Ratio(f"lab: key to tab {tab} in a load, 100 servers / 5", [many / few], at_most=LARGE_AT_MOST)
+            lab.watch(1)
+            slowest_ms[tab, nodes].append(quantiles(_returns(lab, sign), n=20)[-1])
+        lab.close()
+    for tab in LARGE_TABS:
+        few, many, what = slowest_ms[tab, 5], slowest_ms[tab, 100], f"lab: key to tab {tab} in a load"
+        yield Figure(f"{what}, 5 servers, p95 of 40", few, "ms")
+        yield Figure(f"{what}, 100 servers, p95 of 40", many, "ms")
+        yield Ratio(f"{what}, 100 servers / 5", divided(many, few), at_most=LARGE_AT_MOST)
 
 
 def _returns(lab: Terminal, sign: str) -> list[float]:

@@ -36,9 +36,9 @@ DRAWING_SHARE = 0.05
 REST_S_MAX = 0.25
 """Seconds without a new picture, at most."""
 CATCH_UP_GAP_S = 0.002
-"""Seconds between two turns of a simulator that lags behind. In that gap, a key can reach the pane."""
+"""Seconds between two turns of a simulator that lags behind. In that gap, a key can reach the app."""
 KEY_S = 0.05
-"""Seconds after a key in which the simulator gets no such turns, so its picture reaches the terminal."""
+"""Seconds after a key in which that simulator waits, so the key's picture reaches the terminal."""
 
 
 async def _keys_taken(widget: Widget) -> None:
@@ -113,6 +113,9 @@ class ClusterPane(Widget, can_focus=True):
 
     def _tick(self) -> None:
         runner, now_s = self.controls.runner, time.monotonic()
+        follows_a_key = now_s < self._pressed_s + KEY_S and now_s < self._ticked_s + 2 * KEY_S
+        if follows_a_key and runner.driver.lags:  # the next tick gets this one's time
+            return
         elapsed_s, self._ticked_s = min(now_s - self._ticked_s, TICK_S_MAX), now_s
         runner.tick(elapsed_s)
         driver, player = runner.driver, runner.player
@@ -126,6 +129,10 @@ class ClusterPane(Widget, can_focus=True):
             took_s = time.monotonic() - now_s
             self._rests_until_s = now_s + min(took_s / DRAWING_SHARE, REST_S_MAX)
         self._catch_up_soon()
+
+    def expect_key(self) -> None:
+        """Let a simulator that lags behind wait, because a key is on its way through the widgets."""
+        self._pressed_s = time.monotonic()
 
     def _catch_up_soon(self) -> None:
         """Give the time between two ticks to a simulator that lags behind."""
@@ -169,7 +176,6 @@ class ClusterPane(Widget, can_focus=True):
 
     def on_key(self, event: ui.Key) -> None:
         """Take the lab's keys. The others go on to the screen."""
-        self._pressed_s = time.monotonic()
         if self._line.display and self.app.focused is self._line and not self._typed_before(event):
             return
         if self.controls.press(event.key, event.character or ""):
