@@ -11,6 +11,7 @@ from itertools import count
 from math import inf
 
 from kvlab.facts.delivered_copies import Deliveries
+from kvlab.facts.large_cluster import is_large
 from kvlab.lab.captions.design_calls import calling
 from kvlab.lab.captions.gossip import passed_on
 from kvlab.lab.captions.scene_caption import about
@@ -113,7 +114,7 @@ class _Telling:
         Links change one after the other, and get one sentence for all. And when an operation ends, its last
         copies and repairs are still on their way.
         """
-        same = type(event) is type(self.unfinished) and isinstance(event, e.LinkChanged | e.RingChanged)
+        same = type(event) is type(self.unfinished) and self._comes_in_bursts(event)
         # A sentence must be made before the next fault or operation changes what it describes.
         ends_links = isinstance(event, e.ScriptLine) and isinstance(self.unfinished, e.LinkChanged)
         lines = self.finish() if ends_links or (isinstance(event, NEWS) and not same) else []
@@ -135,10 +136,17 @@ class _Telling:
         lines += [] if same else self.finish()
         if self._everything and isinstance(event, e.NodeKilled):
             lines += self._line(event, f"{event.node} was killed.")
-        if isinstance(event, e.LinkChanged | e.RingChanged | e.OpEnded):
+        if self._comes_in_bursts(event) or isinstance(event, e.OpEnded):
             self.unfinished = event
             return lines
         return lines + self._line(event, about(self._film, event))
+
+    def _comes_in_bursts(self, event: e.AnyEvent) -> bool:
+        """Return whether only the last of such events gets a sentence, or there would be hundreds."""
+        is_first_start = isinstance(event, e.NodeReady) and not event.generation
+        if is_first_start or isinstance(event, e.Believed):
+            return is_large(self._film.model.ring.members)
+        return isinstance(event, e.LinkChanged | e.RingChanged)
 
     def finish(self, before_ms: float = inf) -> list[str]:
         """Return the sentence that could still change, if its event happened before this time."""

@@ -8,7 +8,9 @@ from kvlab.design.loader import declared
 from kvlab.facts.ring import shares_of
 from kvlab.facts.server_phrases import in_ranges
 from kvlab.lab.actions import pictures_of
+from kvlab.lab.captions.plain_text import Narrator
 from kvlab.lab.prompts import NumberPrompt, SidesPrompt
+from tests.lab.headless_lab import Reader
 from tests.lab.keyboard import open_lab
 from tests.lab.overdraw import no_overdraw
 
@@ -37,7 +39,12 @@ def test_cards_are_the_coordinator_and_the_replicas():
 def test_twelve_servers_all_have_a_card():
     with open_lab(5, (200, 30), nodes=12) as keys:
         assert len(cards(keys)) == 12
-        assert "4 of 13 servers" in keys.type("add n13", "get cart:42")
+        assert "4 of 14 servers" in keys.press("a a g")
+
+
+def test_the_simulator_takes_no_server_beyond_a_hundred():
+    with open_lab(3, nodes=100) as keys:
+        assert "a cluster has at most 100 nodes." in keys.press("a")
 
 
 def test_a_stand_in_gets_a_card():
@@ -129,3 +136,20 @@ def test_no_picture_or_tab_draws_over_text(stage, nodes, zones):
                 keys.type(f"show {picture}")
             assert f"of {nodes} servers" in keys.screen
             keys.press("2 3 4 6 7 1")
+
+
+def test_plain_text_has_one_sentence_for_a_burst_of_beliefs():
+    with Reader(7, nodes=20) as reader:
+        reader.do("kill n7")
+        reader.do("wait 4s")
+        narrator = Narrator()
+        said = [line for event in reader.run.timeline for line in narrator.take(reader.model, event)]
+    assert said[0].endswith("20 servers are up.")
+    assert "19 servers have marked n7 as failed" in said[-1]
+    assert len(said) <= 6
+
+
+def test_a_design_is_asked_for_its_placement_on_only_a_few_servers():
+    with open_lab(declared("docs/designs/chapter_9.py"), nodes=13) as keys:
+        assert [*keys.model.design.placements] == ["n1", "n2", "n3"]
+        assert "Believe n9 dead: 12 of 12" in keys.type("kill n9", "wait 3s")
