@@ -19,12 +19,14 @@ from collections.abc import Callable, Iterator
 
 from kvlab.config import ClusterConfig
 from kvlab.trace.cluster_state import Model, summary_events
-from kvlab.trace.events import AnyEvent
+from kvlab.trace.events import AnyEvent, Sent, Stored
 
 CHUNK = 3000
 """Events between two copies of the model. To apply them takes some milliseconds, and so does a copy."""
 EVENTS_MAX = 30_000
 """Events to keep: 13 to 20 MB. Five nodes that gossip send about 200 per second, so 2.5 minutes."""
+VALUES_MAX = 200_000
+"""Values in those events. In an overload, a key can get thousands of siblings, and each message has all."""
 
 
 class Timeline:
@@ -38,6 +40,7 @@ class Timeline:
         self._times: list[float] = []  # the latest so far. Real nodes report some events late
         self.newest = Model(config)  # at the end of the log
         self._copies = [self.newest.copy()]  # the model before each chunk. Don't change them
+        self._values: list[int] = []  # how many the events of each full chunk have
         self._back: Model | None = None  # the model at the cursor, while it is paused
         self._at = 0
 
@@ -50,8 +53,10 @@ class Timeline:
         """Add an event. `step` is the simulator's count of moves, which never goes down."""
         if self._events and len(self._events) % CHUNK == 0:
             self._copies.append(self.newest.copy())
-            if len(self._events) > self.limit:
-                del self._events[:CHUNK], self._steps[:CHUNK], self._times[:CHUNK], self._copies[0]
+            self._values.append(sum(map(_values_in, self._events[-CHUNK:])))
+            while len(self._events) > self.limit or (sum(self._values) > VALUES_MAX and self._values[1:]):
+                del self._events[:CHUNK], self._steps[:CHUNK], self._times[:CHUNK]
+                del self._copies[0], self._values[0]
                 self.first += CHUNK
         self._events.append(event)
         self._steps.append(step)
@@ -156,3 +161,9 @@ class Timeline:
     def __iter__(self) -> Iterator[AnyEvent]:
         """Yield the events that are left, oldest first."""
         return iter(self._events)
+
+
+def _values_in(event: AnyEvent) -> int:
+    if type(event) is Sent:
+        return len(event.values or ())
+    return len(event.siblings) if type(event) is Stored else 0

@@ -90,8 +90,9 @@ def traffic_of_quarters(quarters: Sequence[Quarter], duration_ms: float) -> Traf
 
 
 def has_requests(sample: LoadSampled) -> bool:
-    counts = sample.counts
-    return bool(counts.offered or counts.reads.ended or counts.writes.ended)
+    """Work for clients who have left counts too. Its nodes still end it with an ok, but serve no client."""
+    counts, is_abandoned = sample.counts, any(server.abandoned_ms for server in sample.servers)
+    return bool(counts.offered or counts.reads.ended or counts.writes.ended or is_abandoned)
 
 
 def end_of_columns(model: Model, now_ms: float) -> int:
