@@ -20,8 +20,13 @@ from kvlab.lab.captions.plain_text import SETTLE_MS
 from kvlab.lab.captions.plain_text import Narrator as Narrator
 from kvlab.lab.captions.scene_caption import crowd
 from kvlab.lab.crash_report import crashed
+from kvlab.lab.drawing.format_values import short_ms
 from kvlab.lab.drivers.base import WorldDriver
 from kvlab.lab.drivers.simulated import BUDGET_S
+from kvlab.lab.experiment.facts import facts_of
+from kvlab.lab.screen.last_load import at_last_load, with_its_rate
+from kvlab.lab.tabs.build_view import view_of
+from kvlab.lab.tabs.view_model import View
 from kvlab.lab.terminal.signals import ending_signals
 from kvlab.lab.tours.run_step import Stepper, verb
 from kvlab.lab.tours.task_check import check_line
@@ -208,11 +213,19 @@ class _InText(Stepper):
     async def run_line(self, line: str, result: Callable[[Step], str], *, watched: bool) -> bool:
         possible = await self._plain.run_line(line, result)
         if possible and verb(line) == "load":
-            self._plain.print(crowd(self.driver.model))
+            then = at_last_load(view_of(self.driver.model))
+            self._plain.print(crowd(self.driver.model) if then is None else _measured(then))
         return possible
 
     def show_wait(self, sentence: str) -> None:
         self._plain.print(sentence)
+
+
+def _measured(then: View) -> str:
+    """Say what the load tab would show."""
+    now = facts_of(then.model, then.now_ms).now
+    waits = "" if now.p99_ms is None else f", and p99 is {short_ms(now.p99_ms)}"
+    return f"{with_its_rate(then)} {now.served:,.0f} a second are served{waits}."
 
 
 async def run_plain(plain: Plain) -> None:

@@ -47,6 +47,7 @@ class ScreenState:
     def __init__(self, runner: Runner, theme: Theme, begin: Begin) -> None:
         self.runner, self.theme, self.begin = runner, theme, begin
         self.touring = TourRunner(runner)
+        self.touring.open_tab = self.open_tab
         self.size: Size = (0, 0)
         self.tab: Tab = "cluster"
         self.pointed = ""  # what a click would do at the place of the mouse

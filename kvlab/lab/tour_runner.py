@@ -9,6 +9,7 @@ from collections.abc import Callable
 from kvlab.lab.cluster_lifecycle import Runner
 from kvlab.lab.drawing.canvas import Size
 from kvlab.lab.picture.animation import SORT_S
+from kvlab.lab.tabs.view_model import Tab
 from kvlab.lab.tours.run_step import Interrupted, Stepper, verb
 from kvlab.lab.tours.task_check import report_of
 from kvlab.lab.tours.tour import Offer, Tour
@@ -30,6 +31,8 @@ class TourRunner:
         self.has_checked = False  # since the last step
         self._stepper: _OnScreen | None = None
         self.on_end: Callable[[], None] = lambda: None  # called after the last step
+        self.open_tab: Callable[[Tab], None] = lambda _: None
+        self._is_at_load = False  # the last step has opened the load tab
         self.start_over()
 
     def start_over(self) -> None:
@@ -73,6 +76,9 @@ class TourRunner:
             return
         offer, tour = self.offer(), self._tour
         self.busy, self.has_checked = True, False
+        if offer.is_about_load or self._is_at_load:
+            self.open_tab("load" if offer.is_about_load else "cluster")
+        self._is_at_load = offer.is_about_load
         stepper = self._stepper = _OnScreen(self.runner, self.read_s)
         try:
             if await stepper.take(tour, offer) and offer.then.number > offer.of:

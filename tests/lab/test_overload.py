@@ -1,12 +1,21 @@
 """The lab when servers have queues, and when the machine can't keep up with the simulator."""
 
-import pytest
+import asyncio
 
-from kvlab.lab.drivers import simulated
+import pytest
+from msgspec.structs import replace
+
+from kvlab.lab.drivers import event_log, simulated
+from kvlab.lab.drivers.base import Run
 from kvlab.lab.drivers.seek_targets import Moment
 from kvlab.lab.drivers.slowdown import Slowdown
+from kvlab.lab.experiment.facts import facts_of
 from kvlab.trace import cluster_state
-from tests.lab.keyboard import open_lab
+from kvlab.trace.events import LoadSampled, Stored
+from kvlab.world.process.supervisor import ProcessWorld
+from tests.lab.keyboard import open_demo, open_lab
+from tests.lab.overdraw import no_overdraw
+from tests.lab.sample_events import config
 
 pytestmark = pytest.mark.long
 
@@ -88,3 +97,68 @@ def test_time_slows_down_when_the_simulator_gets_too_little(monkeypatch):
             driver.catch_up()
         assert driver.world.at_ms() - began_ms == pytest.approx(1000 * simulated.HURRY_S, abs=1)
         assert "too slow" not in keys.press("space space")
+
+
+def test_work_for_clients_who_have_left_is_not_charted_as_served():
+    with open_lab(1, service_ms=5) as keys:
+        keys.type(RUSH)
+        keys.wait(1000)
+        assert keys.model.load_samples[-1].servers[0].abandoned_ms
+        assert facts_of(keys.model, keys.controls.driver.shown_ms()).columns[-1].served == 0
+
+
+def test_the_log_gets_shorter_when_its_events_have_many_siblings(monkeypatch):
+    monkeypatch.setattr(event_log, "CHUNK", 10)
+    monkeypatch.setattr(event_log, "VALUES_MAX", 250)
+    for siblings, kept in ((0, 51), (10, 21), (1000, 11)):
+        log = event_log.Timeline(config(6))
+        for number in range(51):
+            log.append(Stored(number, "n1", b"key", b"value", 1, 1, "", (b"sibling",) * siblings))
+        assert log.end - log.first == kept
+        assert log.model_at(log.first).count == log.first
+
+
+def test_the_tour_of_chapter_1_ends_with_an_overload():
+    with open_lab(1) as keys:
+        assert "Do 180 a second wait?" in keys.press("enter enter enter enter")
+        assert "n1 isn't full" in keys.press("enter")
+        assert keys.controls.tab == "load"
+        keys.press("enter")
+        assert "of its work is for customers who have left" in keys.wait(10_000)
+        calm, bent, drowned = (trial.figures for trial in keys.controls.view().trials)
+        assert (calm.served, bent.served, drowned.served) == (1, 1, 0)
+        assert bent.reads[1] > 3 * calm.reads[1]
+        assert "Still broken:" in keys.press("enter")
+        assert keys.controls.tab == "cluster"
+
+
+def test_the_demo_of_chapter_1_keeps_its_charts_while_the_lecturer_talks():
+    with no_overdraw(), open_demo(1) as keys:
+        assert "requests a second" not in keys.press("j 8")
+        assert "▲180/s" in keys.press("right")
+        drowned = keys.press("right right")
+        assert "served 0" in drowned
+        assert "of its work is for customers who have left" in drowned
+        keys.wait(3000)
+        assert keys.wait(0) == drowned
+
+
+def test_each_tab_says_once_that_it_is_a_model():
+    with open_lab(5) as keys:
+        assert "model:" not in keys.screen
+        keys.type("service-time 7ms")
+        assert [keys.press(tab).count("model: 7 ms") for tab in "2345671"] == [1] * 7
+
+
+@pytest.mark.processes
+def test_real_queues_are_sampled_without_a_load():
+    async def sampled():
+        run, idle = Run(ProcessWorld(replace(config(1), service_ms=5))), asyncio.Queue()
+        run.watchers.append(lambda event: isinstance(event, LoadSampled) and idle.put_nowait(event))
+        await run.start()
+        try:
+            return [await idle.get() for _ in range(3)]
+        finally:
+            await run.close()
+
+    assert not any(sample.counts.offered for sample in asyncio.run(sampled()))

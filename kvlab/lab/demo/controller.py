@@ -24,6 +24,7 @@ from kvlab.lab.demo.state_machine import FIXED, Presenter, steps_of
 from kvlab.lab.demo.step_result import Checkpoint
 from kvlab.lab.drivers.base import WorldDriver
 from kvlab.lab.input_controller import Controls
+from kvlab.lab.screen.last_load import at_last_load
 from kvlab.lab.tabs.view_model import Narration, View
 from kvlab.messages import OpId
 from kvlab.script.parse import Line, Scenario
@@ -59,6 +60,7 @@ class Talk:
         self._before: OpId | None = None  # the last request before it
         self._hurried = asyncio.Event()  # you pressed `next` early, so skip the pauses
         self._checkpoint: Checkpoint | None = None  # how the last step left the cluster
+        self._load: View | None = None  # the last seconds of this cluster's last load
         self._own_line = 0  # the last one before you went on with the script
 
     def _new_driver(self) -> WorldDriver[Any]:
@@ -137,7 +139,7 @@ class Talk:
         """End this cluster, start a new one, and run the due lines on it."""
         if before is not None:
             await asyncio.gather(before, return_exceptions=True)
-        self.driver, self._step = self._new_driver(), -1
+        self.driver, self._step, self._load = self._new_driver(), -1, None
         await self.runner.swap(self.driver)
         self.runner.say(self.presenter.restarting)
         await self._present()
@@ -208,7 +210,16 @@ class Talk:
         has_left = self.runner.own_line > self._own_line or self.controls.customers.are_chosen
         has_left |= self._checkpoint is not None and self._checkpoint.others_have_written()
         step = replace(step, past=past, before=None if past else self._before, has_left=has_left)
+        if self.driver.config.service_ms and not (has_left or past or self.presenter.target is not None):
+            step = replace(step, load=self._last_load(view))
         return replace(view, narration=replace(step, voting=step.voting and not view.customers.are_chosen))
+
+    def _last_load(self, view: View) -> View | None:
+        """Keep the view of the last load, because the model forgets its samples after a minute."""
+        then = at_last_load(view)
+        if then is not None and (self._load is None or then.now_ms > self._load.now_ms):
+            self._load = then
+        return self._load
 
 
 def narration_of(presenter: Presenter) -> Narration:

@@ -18,6 +18,8 @@ from kvlab.lab.demo.step_result import Checkpoint
 from kvlab.lab.drivers.base import WorldDriver
 from kvlab.lab.picture.animation import Film
 from kvlab.lab.plain_text import Plain
+from kvlab.lab.screen.last_load import at_last_load, with_its_rate
+from kvlab.lab.tabs.build_view import view_of
 from kvlab.script.commands import Then
 from kvlab.script.parse import Line, Scenario
 from kvlab.script.run import play
@@ -95,6 +97,9 @@ class PlainDemo(Plain):
         quorums_shown = presenter.phase == "done" and self.driver.model.shown.what == "quorum"
         if quorums_shown and (said := last_request(self.driver.model, self._introduced_ms)):
             self.print(f"\n  {said}")
+        has_run = presenter.phase == "done" and presenter.step.groups and self.driver.config.service_ms
+        if has_run and (then := at_last_load(view_of(self.driver.model))) is not None:
+            self.print(f"\n  {with_its_rate(then)}")
         if presenter.phase == "done" and presenter.step.answer:
             self.print(f"\n  ANSWER: {presenter.step.answer}")
         if presenter.why_not_next():

@@ -10,12 +10,16 @@ from kvlab.lab.demo.narration import TEXT_ROWS, list_of_steps, narration, rows_o
 from kvlab.lab.demo.voting_view import draw_vote
 from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.canvas import Canvas, Size
-from kvlab.lab.drawing.theme import ACCENT, Theme
+from kvlab.lab.drawing.format_values import shortened, wrapped
+from kvlab.lab.drawing.theme import ACCENT, TEXT, Theme
+from kvlab.lab.experiment.facts import facts_of
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import write
 from kvlab.lab.screen import compose as lab_screen
 from kvlab.lab.screen.caption import click_hint
+from kvlab.lab.screen.last_load import with_its_rate
 from kvlab.lab.screen.tally_row import tally_line
+from kvlab.lab.tabs import load
 from kvlab.lab.tabs.view_model import Narration, View
 
 PICTURE_ROWS = 16
@@ -24,6 +28,8 @@ PICTURE_ROWS_MIN = 9
 """Rows that even a long text leaves for the picture."""
 STATUS_COLUMNS = 24
 """Columns of the last row for the number of the step and for the next key."""
+SENTENCE_ROWS = 2
+"""Below the charts of a load."""
 VALUES_ROWS = 1 + large_font.ROWS
 
 
@@ -48,7 +54,9 @@ def _with_step(canvas: Canvas, view: View, scene: Scene | None) -> None:
     text = _text_rows(step, canvas.width, rows)
     narration(canvas.part(0, 0, height=text), step)
     below = canvas.part(0, text, height=rows - text)
-    if step.voting and scene is not None and view.tab == "cluster":
+    if step.load is not None and view.tab == "cluster":
+        _load(below, step.load)
+    elif step.voting and scene is not None and view.tab == "cluster":
         draw_vote(below, view, scene, step.key or scene.key)
     elif view.tab == "servers" or (tab is None and scene is None):
         replica_table.draw(below, view)
@@ -60,6 +68,14 @@ def _with_step(canvas: Canvas, view: View, scene: Scene | None) -> None:
         diagrams.draw(below.part(0, 0, height=below.height - values), scene, view.pointed, large=True)
         if values:  # of the film, or they would give its end away
             replica_table.values(below.part(0, below.height - values), scene)
+
+
+def _load(canvas: Canvas, then: View) -> None:
+    """Draw the charts and the bars of the load tab, with its sentence."""
+    lines = shortened(wrapped(with_its_rate(then), canvas.width - 2), SENTENCE_ROWS, canvas.width - 2, "…")
+    rows = canvas.height - SENTENCE_ROWS
+    load.draw_facts(canvas.part(0, 0, height=rows), facts_of(then.model, then.now_ms))
+    canvas.write(1, rows, lines, TEXT, bold=True)
 
 
 def _off_the_script(view: View, step: Narration) -> Narration:

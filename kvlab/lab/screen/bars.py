@@ -47,7 +47,12 @@ def header(canvas: Canvas, view: View, up: int, of: int, *, with_tabs: bool) -> 
         x = canvas.put(x + gap, 0, alive, GOOD if up == of else BAD, BAR)
     lost = f"{view.model.lost} events lost" if view.model.lost else ""
     inside = "" if with_tabs or view.narration is not None else INSIDE
-    notes = [(mine, ACCENT, ""), (lost, BAD, ""), (inside, DIM, "show_operation")]
+    notes = [
+        (mine, ACCENT, ""),
+        (lost, BAD, ""),
+        (_model(view), DIM, "show_load"),
+        (inside, DIM, "show_operation"),
+    ]
     if view.design is not None:
         notes.insert(0, (*FUZZER[view.design.found], "counterexample"))
     for text, color, click in notes:
@@ -60,6 +65,13 @@ def _title(view: View, width: int) -> str:
     title = view.title or view.stage.label
     parts = title.split(" · ")
     return first_that_fits(width, title, " · ".join(parts[-2:])) or fit(parts[-1], width)
+
+
+def _model(view: View) -> str:
+    """Say that times come from a model of load, unless a chart on the screen says that."""
+    has_charts = view.tab == "load" or (view.narration is not None and view.narration.load is not None)
+    service_ms = view.setting.service_ms
+    return f"model: {service_ms} ms" if service_ms and not has_charts else ""
 
 
 def _mine(view: View) -> str:

@@ -84,6 +84,7 @@ class Narration(msgspec.Struct, frozen=True, kw_only=True):
     voting: bool = False  # the picture must not give the answer away
     key: bytes | None = None  # that the step is about, if it names one
     has_left: bool = False  # you have changed the cluster since, so its texts may be false
+    load: View | None = None  # if the step is about a load: its last seconds, in place of the picture
     titles: tuple[str, ...] = ()  # of all steps, while you choose one
 
 

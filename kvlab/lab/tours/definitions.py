@@ -16,7 +16,7 @@ from typing import Any
 
 import msgspec
 
-from kvlab.config import NODES_MAX
+from kvlab.config import BOOK_SERVICE_MS, NODES_MAX
 from kvlab.facts.stale_replicas import kept_hints, values_on
 from kvlab.lab.sample_writes import CART, GROCERIES
 from kvlab.lab.tours.claims import Claim
@@ -48,6 +48,7 @@ class TourStep(msgspec.Struct, frozen=True):
     needs: Callable[[Model], bool] | None = None  # what a read, or the time, can have spoiled
     expects: tuple[Expectation, ...] = ()
     claims: tuple[Claim, ...] = ()  # of a chapter's task
+    is_about_load: bool = False  # it opens the load tab
     check: str = ""  # of that task. It shows why this step has stopped the tour
 
 
@@ -122,6 +123,7 @@ BREAD = "put cart:42 milk,bread {ann}"
 EGGS = "put cart:42 milk,bread,eggs {ann}"
 OTHER_CARTS = tuple(f"put cart:{i + 1} {GROCERIES[(i + 1) % 4]}" for i in range(13))
 CUSTOMERS = "load 120/s for 500ms fill=key: value=bread"
+IMPATIENT = "arrivals=random patience=300ms"
 WALK, SHARES, SERVERS = "show ring of cart:42", "show ring part=shares", "show servers"
 CUT = "partition {not_a} | {a}"
 CUT_N3 = "partition n1 n2 | n3"
@@ -168,9 +170,14 @@ TOURS: dict[int, TourPlan] = {
                 expects=(SAVED, have("n1", b"bread", key=b"cart:1"))),
             step("The memory is full. Is there room for Ann's milk?", "put cart:42 milk",
                 expects=(SAVED, have("n1", b"milk"), have("n1", key=b"cart:1"))),
+            TourStep("Start over, at 5 ms a request. Do 180 a second wait?",
+                (f"load 60/s for 3s {IMPATIENT}", f"load 180/s for 4s {IMPATIENT}"),
+                fresh={"memory_bytes": None, "service_ms": BOOK_SERVICE_MS}, is_about_load=True),
+            step("It can do 200 a second. How many of 400 does it serve?",
+                f"load 400/s for 4s {IMPATIENT}", is_about_load=True),
         ),
         fixed="one server with everything in memory answers very fast.",
-        broken="a full server forgets carts, and a dead one loses them all.",
+        broken="one server fills up, drowns in a rush, or dies with all carts.",
     ),
     2: TourPlan(
         settings={"choice": "cp"},

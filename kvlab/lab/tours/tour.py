@@ -71,6 +71,7 @@ class Offer(msgspec.Struct, frozen=True, kw_only=True):
     stopped: Mismatch | None = None  # why the step is offered again
     check: int | None = None  # the chapter whose piece may be the cause of that
     claims: tuple[Claim, ...] = ()  # to judge after the lines
+    is_about_load: bool = False
     task_check: str | None = None  # what shows more of a chapter's file: a check, or "" for all
 
     def mismatch_after_setup(self, model: Model) -> Mismatch | None:
@@ -222,6 +223,7 @@ class Tour:
             lines=lines,
             expects=step.expects,
             claims=step.claims,
+            is_about_load=step.is_about_load,
             invariants=() if step is SUMMARY else self.plan.invariants,
         )
 
