@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from msgspec.structs import replace
 
-from kvlab.config import NODES_MAX, SIMULATED_NODES_MAX
+from kvlab.config import NODES_MAX
 from kvlab.config_check import checked
 from kvlab.lab.cluster_lifecycle import Runner
 from kvlab.lab.dialogs import Dialog
@@ -62,7 +62,8 @@ class LoadKeys:
     # -- a fresh cluster -----------------------------------------------------------------------------
 
     def _how_many_servers(self) -> Dialog:
-        twice = min(2 * len(self._screen.view().nodes), SIMULATED_NODES_MAX)
+        view = self._screen.view()
+        twice = min(2 * len(view.nodes), view.stage.nodes_max)
         count = yield CountPrompt(f"{ENDS_CLUSTER} How many servers?", twice)
         return f"fresh_cluster nodes={count}"
 
@@ -76,9 +77,9 @@ class LoadKeys:
 
     async def _start_over(self, runner: Runner, *settings: str) -> None:
         """Replace the cluster, and go on with the same load. If the settings are impossible, it stays."""
-        old = self._screen.view().setting
-        with explained("", runner.say):
-            config = checked(changed_config(runner.driver.config, " ".join(("cluster", *settings))))
+        old, line = self._screen.view().setting, " ".join(("cluster", *settings))
+        with explained(line, runner.say):
+            config = checked(changed_config(runner.driver.config, line))
             if config.nodes > NODES_MAX and runner.driver.kind != "sim":
                 await runner.move_to_simulator(config)
             else:

@@ -6,13 +6,15 @@ from pathlib import Path
 
 import psutil
 import pytest
+from msgspec.structs import replace
 
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.drivers.live import LiveDriver
 from kvlab.lab.experiment.facts import facts_of
 from kvlab.lab.experiment.knobs import RATES, stepped_rate
-from kvlab.lab.experiment.settings import periods_of
+from kvlab.lab.experiment.setting_words import labels_of
+from kvlab.lab.experiment.settings import Demand, Setting, periods_of
 from kvlab.lab.tabs.load import draw_facts
 from kvlab.lab.tabs.load.titles import percent
 from kvlab.messages import NodeId
@@ -104,6 +106,18 @@ def test_each_fault_and_setting_has_its_own_mark():
     assert [mark.label for mark in facts_of(model, 2000).marks] == [
         "6 servers", "5 servers", "n2 takes 9 ms", "3 ms each", "slow n1 5ms", "healed",
     ]  # fmt: skip
+    assert periods_of(model, 2000)[-1].setting.faults == ()
+
+
+def test_a_label_has_the_rate_the_faults_and_what_differs_from_other_rows():
+    plain = Setting(store="chapter 5", servers=5, quorums=(2, 2), demand=Demand(rate=1000))
+    hot = replace(plain, demand=Demand(rate=1000, hot=30, retries=2), has_processes=True, faults=("cut",))
+    dead = replace(plain, faults=("n1 down", "n2 down", "n3 down"))
+    assert labels_of([plain, hot, dead]) == [
+        "1,000/s",
+        "1,000/s, hot key 30%, 2 retries, cut, processes",
+        "1,000/s, 3 down",
+    ]
 
 
 @pytest.mark.parametrize(
@@ -174,6 +188,7 @@ def test_an_impossible_number_of_servers_leaves_the_cluster_and_its_load():
     with load_tab(5) as keys:
         assert "This ends the cluster and its data" in keys.press("l N")
         assert "must be 3 to 100, not 101" in keys.press("1 0 1 enter")
+        assert "cluster zones=0 zone-delay=40ms: expected" in keys.press("Z 0 enter")
         assert keys.lines == ["put cart:42 milk", "service-time 5ms", f"load 75/s {LOAD}"]
 
 
@@ -226,6 +241,19 @@ def test_a_narrow_window_has_cpu_and_memory_once_the_load_has_ended():
 
     assert first_server(1400) == "n1 ■■■■■■······ 50% 7"
     assert first_server(1600) == "n1 50% 7 12% 34 MB"
+    assert "50%" not in first_server(2300), "an old sample isn't the present"
+
+
+@pytest.mark.long
+def test_a_failure_without_full_servers_is_not_blamed_on_the_rush():
+    with load_tab(5, nodes=3, timeout_ms=50) as keys:
+        keys.type("service-time 1ms", "load 20/s for 1m patience=500ms")
+        keys.wait(3000)
+        keys.type("load 20/s for 1s patience=500ms", "hold Fetched for 1m lost", "hold Kept for 1m lost")
+        screen = keys.wait(12_000)
+        assert "No server is full" in screen
+        assert rows(keys)[-1][:2] == ["20/s after the rush", "0%"]
+        assert "The rush ended" not in screen
 
 
 # -- rows ----------------------------------------------------------------------------------------
@@ -251,9 +279,10 @@ def test_a_row_measures_only_its_own_setting():
 def test_a_row_says_that_it_has_an_old_backlog_until_that_has_drained():
     with load_tab(1) as keys:
         keys.type("service-time 20ms", "load 100/s for 1m patience=500ms")
-        keys.wait(3000)
+        assert "Would a faster server help?" in keys.wait(3000)
         keys.type("load set rate=10/s")
         assert "* has the queues of the setting before" in keys.wait(3000)
+        assert "The old queues are still there" in keys.screen
         assert [row[:2] for row in rows(keys)][1] == ["10/s*", "0%"]
         assert "*" not in keys.wait(4000)
         assert [row[:2] for row in rows(keys)][1] == ["10/s", "100%"]
