@@ -22,8 +22,9 @@ def words_of(setting: Setting) -> dict[str, str]:
             "reads": f"{demand.reads:g}% reads",
             "keys": f"{demand.keys:,} keys",
         }
-    delay = f" {setting.zone_delay_ms} ms apart" if setting.zones > 1 and setting.zone_delay_ms else ""
-    words["zones"] = counted(setting.zones, "zone") + delay
+    words["zones"] = counted(setting.zones, "zone")
+    if setting.zones > 1:
+        words["delay"] = f"{setting.zone_delay_ms} ms apart"
     words["service"] = f"{setting.service_ms} ms each" if setting.service_ms else "no model"
     words["world"] = "processes" if setting.has_processes else "simulated"
     return words
@@ -44,8 +45,7 @@ def labels_of(settings: Sequence[Setting]) -> list[str]:
             if part != "rate" and word not in USUAL and any(other.get(part, word) != word for other in worded)
         ]
         rate = words["rate"] + (" after the rush" if setting.is_after_rush else "")
-        parts = [rate, *differing, *_few(setting.faults)]
-        labels.append(", ".join(sorted(parts, key=lambda part: part == "processes")))  # a cut may take that
+        labels.append(", ".join([rate, *_few(setting.faults), *differing]))
     return labels
 
 

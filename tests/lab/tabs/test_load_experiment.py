@@ -115,7 +115,7 @@ def test_a_label_has_the_rate_the_faults_and_what_differs_from_other_rows():
     dead = replace(plain, faults=("n1 down", "n2 down", "n3 down"))
     assert labels_of([plain, hot, dead]) == [
         "1,000/s",
-        "1,000/s, hot key 30%, 2 retries, cut, processes",
+        "1,000/s, cut, hot key 30%, 2 retries, processes",
         "1,000/s, 3 down",
     ]
 
@@ -208,7 +208,7 @@ def test_a_fresh_cluster_goes_on_with_the_load_and_the_rows_stay():
         assert labels(keys) == [
             "20/s, 5 servers",
             "20/s, 10 servers",
-            "20/s, 10 servers, 3 zones 40 ms apart, cut",
+            "20/s, cut, 10 servers, 3 zones",
         ]
 
 
@@ -269,7 +269,7 @@ def test_a_row_measures_only_its_own_setting():
         keys.press("k 3")
         keys.wait(5000)
         one, three, dead = rows(keys)
-        assert [one[0], three[0], dead[0]] == ["20/s, W=1", "20/s, W=3", "20/s, W=3, n3 down"]
+        assert [one[0], three[0], dead[0]] == ["20/s, W=1", "20/s, W=3", "20/s, n3 down, W=3"]
         assert max(map(float, one[3].split("/"))) < 40 < 80 < min(map(float, three[3].split("/")))
         assert (three[1], dead[3]) == ("100%", "✗/✗")
         assert re.search(r"▲20/s─+▲W=3─+▲n3 down", axis(keys))

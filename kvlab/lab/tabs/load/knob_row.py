@@ -5,7 +5,6 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from kvlab.lab.drawing.canvas import Canvas
-from kvlab.lab.drawing.format_values import counted
 from kvlab.lab.drawing.spans import Span, length
 from kvlab.lab.drawing.theme import ACCENT, DEAD, TEXT
 from kvlab.lab.experiment.setting_words import words_of
@@ -36,15 +35,16 @@ def draw(canvas: Canvas, view: View) -> None:
 def _knobs(view: View) -> list[Knob]:
     setting = view.setting
     words = words_of(setting)
-    knobs = _of_the_load(view) if setting.demand is not None or not view.why_not_do else []
+    can_start = not view.why_not_do and not view.moment.in_past
+    knobs = _of_the_load(view) if setting.demand is not None or can_start else []
     if setting.quorums is not None:
         w, r = (f"={number}" for number in setting.quorums)
         knobs += [Knob("W", "write_quorum", (w, w, w)), Knob("R", "read_quorum", (r, r, r))]
     servers = f" {words['servers']}"
     knobs.append(Knob("N", "cluster_size", (servers, servers, f" {setting.servers}")))
     if setting.servers > 1:
-        zones = f" {counted(setting.zones, 'zone')}"
-        knobs.append(Knob("Z", "zones", (f" {words['zones']}", zones, zones)))
+        zones = f" {words['zones']}"
+        knobs.append(Knob("Z", "zones", (f"{zones} {words.get('delay', '')}".rstrip(), zones, zones)))
     return knobs
 
 
