@@ -14,6 +14,8 @@ NODE = (
     "`follower2`. These wait until a leader is elected. After `kill leader`, `restart leader` restarts the "
     "killed node."
 )
+NODE_BRIEFLY = "NODE is a name such as n1, or a place such as `cart:42#1`. See :help kill"
+"""For a page that needs the room for the conditions."""
 
 EXPLAINED = {name: kinds[0].explained() for name, kinds in COMMANDS.items()}
 """What each command does."""
@@ -55,7 +57,7 @@ def help_on(topic: str) -> Page:
         paragraphs.append("CONDITION is one of these. All accept = and !=. Numbers also accept < <= > >=")
         paragraphs += CONDITION_USAGE.values()
     if "NODE" in " ".join(paragraphs):
-        paragraphs.append(NODE)
+        paragraphs.append(NODE_BRIEFLY if conditions else NODE)
     return Page(f"HELP ON {topic}", tuple(paragraphs), short=conditions)
 
 

@@ -151,7 +151,7 @@ def test_the_start_screen_opens_a_stage_and_remembers_it(terminal: Terminal) -> 
 
 def test_a_wrong_option_is_refused_before_anything_starts(terminal: Terminal) -> None:
     terminal.start("4", "--nodes", "99")
-    terminal.shows("the number of nodes of stage 4", "ended=2")
+    terminal.shows("at most 12 processes", "ended=2")
 
 
 def test_a_key_of_another_layout_or_encoding_is_explained(terminal: Terminal) -> None:
