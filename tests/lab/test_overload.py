@@ -10,6 +10,7 @@ from kvlab.lab.drivers.base import Run
 from kvlab.lab.drivers.seek_targets import Moment
 from kvlab.lab.drivers.slowdown import Slowdown
 from kvlab.lab.experiment.facts import facts_of
+from kvlab.lab.screen.last_load import at_last_load
 from kvlab.trace import cluster_state
 from kvlab.trace.events import LoadSampled, Stored
 from kvlab.world.process.supervisor import ProcessWorld
@@ -162,3 +163,12 @@ def test_real_queues_are_sampled_without_a_load():
             await run.close()
 
     assert not any(sample.counts.offered for sample in asyncio.run(sampled()))
+
+
+def test_the_last_load_ends_with_its_last_whole_sample():
+    with open_lab(1, service_ms=5) as keys:
+        assert at_last_load(keys.controls.view()) is None
+        keys.type("load 1000/s for 1s patience=50ms", "wait 1s")
+        samples = at_last_load(keys.controls.view()).model.load_samples
+        assert [one.at_ms for one in samples] == sorted({one.at_ms for one in samples})
+        assert samples[-1].counts.offered == pytest.approx(250, abs=1)

@@ -72,6 +72,8 @@ def test_a_key_on_more_servers_than_cards_is_counted():
     with open_lab(declared("docs/designs/chapter_2.py"), nodes=20) as keys:
         assert "8 of 20 servers. cart:42 touches 20." in keys.screen
         assert "and 15 more servers milk is in the store of 20 servers." in keys.press("3")
+        keys.press("1")
+        assert "2 of 20 servers, with all that cart:7 touches." in keys.type("get cart:7 via n9")
 
 
 def test_gossip_shows_what_each_server_believes():
@@ -101,9 +103,9 @@ def test_shares_name_the_largest_and_the_smallest():
 def test_tabs_name_the_copies_and_the_servers_in_trouble():
     with open_lab(5, nodes=100) as keys:
         assert " ".join(f"■ {node}" for node in replicas(keys)) in keys.press("3")
-        keys.type("kill n100")
+        keys.type("kill n100", "slow n99 50ms")
         screen = keys.press("p 7")
-        assert "4 of 100 servers" in screen
+        assert "5 of 100 servers" in screen
         assert "n100 ✗ dead" in screen
         assert "CUT n1-n50 | n51-n100" in screen
 
