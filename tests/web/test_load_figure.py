@@ -128,7 +128,7 @@ def test_chapter_9_needs_more_than_five_servers():
         result("fifty_servers", store).served_share for store in ("hash map", "5 servers", "50 servers")
     ]
     assert shares == [0, 0, 1]
-    assert "neither the hash map nor five servers serve a request in time. Fifty serve all" in lesson(9)
+    assert "the hash map and five servers soon serve no request in time. Fifty serve all" in lesson(9)
 
 
 @pytest.mark.usefixtures("own_folder")
