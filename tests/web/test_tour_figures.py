@@ -12,6 +12,7 @@ from kvlab.course.chapters import chapter
 from kvlab.lab.tours.definitions import TOURS
 from kvlab.web import figures
 from kvlab.web import run_scenario as runs
+from kvlab.web.load_figure import LoadFigure, LoadFrame
 from tests.chapters.lessons import ROOT
 from tests.chapters.reading import path_in
 
@@ -29,6 +30,11 @@ class Idea(NamedTuple):
     actions: str = ""
 
 
+def load_test(first: Any, setting: str) -> LoadFrame:
+    """Return the end of a setting's test in chapter 1. The recording has only the first setting."""
+    return LoadFigure(figures.LOADS["more_customers"]).result(first["settings"].index(setting))
+
+
 # fmt: off
 IDEAS = {
     1: [
@@ -37,6 +43,10 @@ IDEAS = {
         Idea(["Put eggs on offer"], "run 01_hashmap/offer", ["n1 has [eggs]", "n1 has []", "Phone saved []"]),
         Idea(["Start over, with memory", "The memory is full"], "figure three_slots",
             lambda cache: cache["reads"]["milk bread eggs"]["butter"]["evicted"] == "milk"),
+        Idea(["Start over, at 5 ms"], "figure more_customers",
+            lambda it: load_test(it, "180/s").p50_ms > 4 * it["service_ms"]),
+        Idea(["It can do 200 a second"], "figure more_customers",
+            lambda it: load_test(it, "250/s").served == 0),
     ],
     2: [
         Idea(["Kill {a}", "Restart {a}"], "run 02_cap/one_dies",
