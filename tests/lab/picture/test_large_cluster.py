@@ -80,7 +80,7 @@ def test_gossip_shows_what_each_server_believes():
     with open_lab(7, nodes=14) as keys:
         assert "✓ “alive”: 12 - not running: 1" in keys.type("kill n2", "show gossip of n14")
         keys.type("kill n14", "wait 5s")
-        assert "✗ “dead”: 12 - not running: 1 n1 ✗ n2 - n3 ✗" in keys.screen
+        assert "believes about n14 ✗ dead ✗ “dead”: 12 - not running: 1 n1 ✗ n2 - n3 ✗" in keys.screen
 
 
 def test_events_of_a_large_cluster_have_no_heartbeat_tables():
