@@ -11,9 +11,11 @@ from kvlab.lab.drivers.seek_targets import Moment
 from kvlab.lab.drivers.slowdown import Slowdown
 from kvlab.lab.experiment.facts import facts_of
 from kvlab.lab.screen.last_load import at_last_load
+from kvlab.script.parse import parse_line
 from kvlab.trace import cluster_state
 from kvlab.trace.events import LoadSampled, Stored
 from kvlab.world.process.supervisor import ProcessWorld
+from kvlab.world.sim import SimWorld
 from tests.lab.keyboard import open_demo, open_lab
 from tests.lab.overdraw import no_overdraw
 from tests.lab.sample_events import config
@@ -172,3 +174,17 @@ def test_the_last_load_ends_with_its_last_whole_sample():
         samples = at_last_load(keys.controls.view()).model.load_samples
         assert [one.at_ms for one in samples] == sorted({one.at_ms for one in samples})
         assert samples[-1].counts.offered == pytest.approx(250, abs=1)
+
+
+def test_simulator_does_not_catch_up_between_two_lines_of_a_script():
+    async def main():
+        driver = simulated.SimDriver(SimWorld(config(stage=1, nodes=1)))
+        await driver.start()
+        driver.change_speed(+3)
+        waited = driver.do(parse_line("wait 10ms"))
+        while not waited.done():
+            driver.tick(0.25)
+        driver.catch_up()
+        return driver.world.at_ms()
+
+    assert asyncio.run(main()) <= simulated.SLICE_MS

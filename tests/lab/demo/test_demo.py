@@ -487,9 +487,17 @@ def test_a_plain_demo_restores_what_you_changed_between_two_steps() -> None:
 
 
 class Hurried(SimDriver):
-    """A simulator that runs as fast as the machine can."""
+    """A simulator that runs as fast as the machine can, and only while a command waits for it."""
 
     speeds = (*SPEEDS[:-1], 100.0)
+    commands = ()
+
+    def do(self, command):
+        self.commands = (*self.commands, super().do(command))
+        return self.commands[-1]
+
+    def tick(self, elapsed_s):
+        return not all(command.done() for command in self.commands) and super().tick(elapsed_s)
 
 
 async def end_of_the_step(pilot, app) -> None:
@@ -510,7 +518,7 @@ class Slowly(Talk):
     async def pause(self, seconds: float) -> None:
         assert isinstance(self.driver, SimDriver)
         until_ms = self.driver.world.at_ms() + seconds * 1000
-        while self.driver.world.at_ms() < until_ms:
+        while self.driver.world.at_ms() < round(until_ms, 3):  # as the world rounds its time
             self.driver.world.run_to(min(until_ms, self.driver.world.at_ms() + 100))
             await asyncio.sleep(0)
 
