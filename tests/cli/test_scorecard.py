@@ -158,6 +158,36 @@ def test_impossible_size_is_refused_before_the_first_row(options: str, said: str
     assert said in done.stderr
 
 
+REFUSES_SOME_KEYS = """import kvlab
+
+class Picky(kvlab.Node):
+    async def put(self, key, value):
+        self.store[key] = value
+
+    async def get(self, key):
+        if key[-1] in "{digits}":
+            raise kvlab.Failed("not today")
+        return self.store.get(key)
+"""
+
+
+def test_refused_requests_are_neither_fast_nor_capacity(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(scorecard, "LOAD", replace(scorecard.LOAD, ms=500))
+    path, cards = tmp_path / "picky.py", []
+    for digits in ("", "01", "0123456789"):
+        path = path.with_stem(f"picky{digits}")
+        path.write_text(REFUSES_SOME_KEYS.format(digits=digits), encoding="utf-8")
+        cards.append(json.loads(CliRunner().invoke(main, ["scorecard", str(path), "--json"]).stdout))
+    assert [(card["p50_ms"], card["p99_ms"]) for card in cards] == [(0, 0), (0, None), (None, None)]
+    assert cards[0]["requests"] > 3
+    assert cards[2]["requests"] == 0
+    said = CliRunner().invoke(main, ["scorecard", str(path)]).stdout
+    assert said.splitlines()[2].split()[1:3] == ["never", "never"]
+    assert "too few operations succeeded" in said
+
+
 def test_unknown_stage_is_refused() -> None:
     with pytest.raises(UserError, match="there is no stage 11"):
         scorecard.entries([11], 1)
