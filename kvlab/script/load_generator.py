@@ -16,7 +16,7 @@ from collections.abc import Awaitable, Callable, Iterator
 from contextlib import AsyncExitStack
 from itertools import accumulate
 from random import Random
-from typing import NamedTuple
+from typing import Literal, NamedTuple
 
 import msgspec
 
@@ -108,6 +108,8 @@ class LoadGenerator:
         self._clients: set[asyncio.Task[None]] = set()
         self._attempts: set[asyncio.Task[Result]] = set()  # also those whose client has left
         self._errors: list[Exception] = []
+        self._on_exit = AsyncExitStack()
+        self._is_sampling = False
 
     @property
     def models_overload(self) -> bool:
@@ -124,20 +126,27 @@ class LoadGenerator:
     async def run(self, going: Callable[[], bool] = lambda: True) -> LoadFigures:
         """Run until the load ends, or until `going()` is false. Then wait until the last client is done."""
         world, meter = self._world, self._meter
-        async with AsyncExitStack() as stack:
-            if world.has_service_time or world.probed:
-                await stack.enter_async_context(meter.sampling())
+        async with self._on_exit:
+            await self._start_sampling_if_needed()
             await meter.collect()
             self.since_ms, before_ms = world.at_ms(), meter.busy_ms.copy()
             await self._send_requests(going)
             duration_ms = world.at_ms() - self.since_ms
             await meter.collect()
-            measured = world.members() if world.has_service_time else []
-            busy_ms = {node: meter.busy_ms[node] - before_ms[node] for node in measured}
+            members = world.members() if world.has_service_time else []
+            # A node that has left meanwhile may have been the busiest.
+            worked = [node for node, ms in meter.busy_ms.items() if ms > before_ms[node]]
+            busy_ms = {node: meter.busy_ms[node] - before_ms[node] for node in (*members, *worked)}
             await asyncio.gather(*self._clients)
         if self._errors:
             raise self._errors[0]
         return LoadFigures.from_counts(self._counts, duration_ms, busy_ms)
+
+    async def _start_sampling_if_needed(self) -> None:
+        """Let the meter sample until the load ends. Otherwise, a node's busy time would die with the node."""
+        if not self._is_sampling and (self._world.has_service_time or self._world.probed):
+            self._is_sampling = True
+            await self._on_exit.enter_async_context(self._meter.sampling())
 
     # -- arrivals --------------------------------------------------------------------------------
 
@@ -146,6 +155,7 @@ class LoadGenerator:
         rate, times = self.load.rate, self._arrival_times(self.since_ms, ends_ms)
         due_ms = next(times, None)
         while going() and (due_ms is not None or self.models_overload):  # utilization needs the whole time
+            await self._start_sampling_if_needed()  # the nodes may have got a service time
             if self.load.rate != rate:
                 rate = self.load.rate
                 times = self._arrival_times(world.at_ms() + 1000 / rate, ends_ms)
@@ -282,7 +292,7 @@ class LoadGenerator:
             if is_stale:
                 counts.stale += 1
 
-    def _count_unserved(self, request: Request, reason: str) -> None:
+    def _count_unserved(self, request: Request, reason: Literal["failed", "late", "held_back"]) -> None:
         """`reason` is a field of RequestCounts."""
         for counts in self._all_counts():
             (counts.reads if request.kind == "get" else counts.writes).unserved += 1

@@ -204,6 +204,19 @@ def test_busy_time_counts_across_a_restart():
     assert load.busy["n1"] == pytest.approx(0.5, abs=0.01)
 
 
+def test_busy_time_counts_across_a_restart_if_the_service_time_begins_during_the_load():
+    faults = "at 1ms service-time 10ms\nat 1900ms kill n1\nat 1950ms restart n1"
+    (load,) = figures(f"cluster stage=1\nat 0s load 80/s for 2s\n{faults}")
+    assert 0.65 < load.busy["n1"] < 0.8
+
+
+def test_node_that_leaves_during_a_load_keeps_its_busy_time():
+    cluster = "cluster stage=5 nodes=4 service-time=5ms\n"
+    during, after = figures(f"{cluster}at 0s load 60/s for 2s\nat 1s remove n2\nat 3s load 60/s for 1s")
+    assert during.busy["n2"] > 0.1
+    assert "n2" not in after.busy
+
+
 def test_load_without_the_model_makes_no_samples():
     seen = []
     run("cluster stage=1\nload 10/s for 1s", seen)
