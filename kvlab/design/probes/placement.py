@@ -14,12 +14,12 @@ from kvlab.world.host import Host
 
 KEYS_AT_ONCE = 20
 """After this many, a real node looks at its messages. A method may build its whole ring for each key."""
-MEMBERS_MAX, ASKED_OF_MORE = 12, 3
+MEMBERS_MAX, ASKED_IN_A_LARGE_CLUSTER = 12, 3
 """In a cluster with more members, only the first few are asked. All of a hundred would take ten seconds."""
 
 
 def is_asked(node: NodeId, members: Sequence[NodeId]) -> bool:
-    return len(members) <= MEMBERS_MAX or node in members[:ASKED_OF_MORE]
+    return len(members) <= MEMBERS_MAX or node in members[:ASKED_IN_A_LARGE_CLUSTER]
 
 
 async def report_placement(host: Host) -> bool:
