@@ -102,7 +102,10 @@ class Controls(ScreenState):
         if key == "escape":
             return self._cancel()
         fitting = [action for action in self.keys if key in action.key.split(",")]
-        if fitting:
+        if key == "enter" and self.tab != "messages" and self.view().narration is not None:
+            self.close_prompts()
+            self.say("In a demo, the right arrow goes on.")
+        elif fitting:
             self.act(next((one for one in fitting if not one.tabs or self.tab in one.tabs), fitting[0]).name)
         elif character.isascii() and character.isprintable() and character not in self.window_keys:
             self.close_prompts()

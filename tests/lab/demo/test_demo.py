@@ -268,6 +268,15 @@ def test_you_can_jump_to_any_step_and_look_at_the_past() -> None:
     demo(jump)
 
 
+def test_enter_names_the_key_for_the_next_step() -> None:
+    async def enter(pilot: Pilot[None], app: LabApp) -> None:
+        await shows(pilot, app, "right arrow: next")
+        await pilot.press("enter")
+        await shows(pilot, app, "1 of 4", "In a demo, the right arrow goes on.")
+
+    demo(enter)
+
+
 def test_minus_slows_the_picture_and_leaves_the_cluster_alone() -> None:
     async def slow(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "right arrow: next")
