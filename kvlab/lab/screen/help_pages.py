@@ -17,7 +17,7 @@ MOUSE = (
     ("click", "a server to kill or restart it, a cable to cut it,"),
     ("", "a gap to build a wall, the wall to heal it."),
 )
-TABS = ("2 to 7", "Look inside: messages, data, the code that runs.")
+TABS = ("2 to 7", "Look inside: messages, data, code. 5 is a load test.")
 AGAIN = ("A", "Play the last request again, slowly.")
 MORE_FAULTS = ("P C D", "Choose a cut's sides. Cut one way. Wipe a disk.")
 CUSTOMERS = ("c V O", "Ann or Ben. Their server. Opposite sides of a cut.")
