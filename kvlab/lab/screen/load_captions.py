@@ -10,7 +10,7 @@ from kvlab.lab.drawing.format_values import counted
 from kvlab.lab.experiment.facts import recent_summary
 from kvlab.lab.experiment.settings import periods_of
 from kvlab.lab.experiment.traffic import summary_of
-from kvlab.lab.experiment.trials import SERVED_WELL
+from kvlab.lab.experiment.trials import BACKLOG_MS, SERVED_WELL
 from kvlab.lab.tabs.view_model import View
 
 JUDGED_MS_MIN = 1000
@@ -38,9 +38,17 @@ def load_sentence(view: View) -> str:
         return (
             f"{counted(silent, 'running server')} didn't report a queue in time. {_unserved(summary)}".strip()
         )
+    if found.cause == "none" and _has_long_queue(summary):
+        queued = sum(server.queued for server in summary.servers)
+        return f"A queue is long: in all, {queued:,} messages wait. {_unserved(summary)}".strip()
     is_full = found.cause not in ("none", "unmeasured")
     more = _capacity(view, summary) if is_full and not summary.counts.held_back else _unserved(summary)
     return f"{describe_bottleneck(found)} {more}".strip()
+
+
+def _has_long_queue(summary: LoadSummary) -> bool:
+    """Return whether a server is far behind. Its utilization can hide that: it's a mean over two seconds."""
+    return any(server.queued * server.service_ms > BACKLOG_MS for server in summary.servers)
 
 
 def _capacity(view: View, summary: LoadSummary) -> str:
@@ -104,6 +112,8 @@ def next_key(view: View) -> str:
     cause = find_bottleneck(summary).cause
     if cause == "none" and (view.groups or view.in_state("down")):
         return "h heals the network." if view.groups else "r restarts a server, and so does a click."
+    if cause == "none" and _has_long_queue(summary):
+        return "Down sends fewer customers."
     if cause == "none":
         return "Up sends more customers, and B a short rush."
     if cause == "abandoned" and view.demand.retries:
@@ -113,4 +123,15 @@ def next_key(view: View) -> str:
         return "The old queues are still there. l stops the load, so they drain."
     if view.stage.nodes_min == view.stage.nodes_max or view.is_fixed:
         return "Would a faster server help? F tries it."
+    if _has_tried_another_size(view):
+        return "Did the number of servers matter? Compare the rows."
     return "Would more servers help? N tries it."
+
+
+def _has_tried_another_size(view: View) -> bool:
+    now = view.setting
+    return any(
+        one.setting.servers != now.servers
+        and replace(one.setting, servers=now.servers, has_processes=now.has_processes) == now
+        for one in view.trials
+    )

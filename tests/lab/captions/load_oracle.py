@@ -197,6 +197,7 @@ RULES = {
         int(seconds) == (run.now_ms - rush_ended_ms(run)) // 1000,
     r"(?:but )?the queues stay: a metastable failure": is_metastable,
     r"(?:but )?([\d,]+) messages still wait": is_waiting,
+    r"A queue is long: in all, ([\d,]+) messages wait": is_waiting,
 }
 # fmt: on
 

@@ -73,6 +73,14 @@ def test_each_bottleneck_is_named_as_the_events_have_it(stage, load, before, wor
         assert words in reader.watch(3)
 
 
+def test_a_long_queue_is_the_news_before_the_mean_utilization_shows_it():
+    with under_load(1, "5/s for 1m patience=750ms") as reader:
+        reader.watch(2)
+        reader.keys.type("load set rate=200/s")
+        assert reader.watch(1).startswith("A queue is long: ")
+        assert "Down sends fewer customers" in reader.keys.screen
+
+
 def test_the_oracle_objects_to_a_wrong_server_share_or_key():
     with under_load(3, "80/s for 1m patience=900ms hot=80%") as reader:
         said = reader.watch(2)

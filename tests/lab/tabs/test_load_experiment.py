@@ -256,6 +256,16 @@ def test_a_failure_without_full_servers_is_not_blamed_on_the_rush():
         assert "The rush ended" not in screen
 
 
+@pytest.mark.long
+def test_more_servers_are_suggested_against_a_hot_key_only_until_they_are_tried():
+    with load_tab(3) as keys:
+        keys.press("H H up up up l")
+        assert "Would more servers help?" in keys.wait(3000)
+        keys.press("N enter")
+        assert "for one key, key:1" in keys.wait(3000)
+        assert "Did the number of servers matter? Compare the rows." in keys.screen
+
+
 # -- rows ----------------------------------------------------------------------------------------
 
 
@@ -326,6 +336,26 @@ async def slow_down(controls):
 
 
 # -- the picture ---------------------------------------------------------------------------------
+
+
+def test_the_title_of_a_grid_does_not_call_idle_servers_full():
+    facts = facts_of(model_of(births(50), nodes=50), 1000)
+
+    def title(busy):
+        canvas = Canvas((80, 12), Theme(color=False))
+        draw_facts(canvas, replace(facts, servers=[replace(one, busy=busy) for one in facts.servers[:50]]))
+        return canvas.text()[0]
+
+    assert "full" not in title(0.1)
+    assert "50 servers  ! 50 full" in title(1.0)
+
+
+def test_a_mark_never_covers_a_part_of_the_axis_label():
+    model = model_of(births(), lines((1000, "load 50/s for 1m")))
+    for now_ms in range(18_000, 23_000, 500):
+        canvas = Canvas((80, 12), Theme(color=False))
+        draw_facts(canvas, facts_of(model, now_ms))
+        assert re.match(r"╰(21s ago|─+▲)", canvas.text()[-1]), canvas.text()[-1]
 
 
 @pytest.mark.long

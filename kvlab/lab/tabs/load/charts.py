@@ -149,7 +149,8 @@ def _time_axis(canvas: Canvas, y: int, marks: Sequence[tuple[int, Mark]], count:
     """Write a ▲ for each mark, and its label on the side where that has room."""
     last = {x: mark for x, mark in marks}  # of those in one column
     places = sorted(last)
-    taken = canvas.put(1, y, f"{count * COLUMN_MS / 1000:.0f}s ago", DIM)
+    ago = f"{count * COLUMN_MS / 1000:.0f}s ago"
+    taken = 1 if places and places[0] <= len(ago) else canvas.put(1, y, ago, DIM)
     for x, following in zip(places, [*places[1:], canvas.width - 1], strict=False):
         label, color = last[x].label, BAD if last[x].is_fault else ACCENT
         right, left = following - x - 1, x - taken - 1

@@ -120,7 +120,8 @@ def _grid_titles(facts: LoadFacts, cell: int) -> list[Line]:
     name = Span(f"{len(facts.servers)} servers", TEXT, bold=True)
     if not facts.has_bars:
         return [[name]]
-    full = [Span("  ! ", BAD, bold=True), Span("full")]
+    count = sum((one.busy or 0) >= FULL for one in facts.servers)
+    full = [Span("  ! ", BAD, bold=True), Span(f"{count} full")] if count else []
     busy = [Span("  · ", GOOD), Span(f"below {LOW:.0%}"), Span("  ■ ", GOOD), Span("busier")]
     return [[name, *(busy if cell < CELL_WITH_BAR else []), *full], [name, *full], [name]]
 
