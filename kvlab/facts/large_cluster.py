@@ -36,14 +36,14 @@ def in_trouble(servers: Sequence[Server]) -> list[str]:
     return [one.name for one in sorted(found, key=lambda one: -(one.node.gone_ms or 0.0))]
 
 
-def first_of(servers: Sequence[Server], wanted: Iterable[str], most: int) -> tuple[Server, ...]:
+def choose_servers(servers: Sequence[Server], wanted: Iterable[str], most: int) -> tuple[Server, ...]:
     """Return the first `most` of the wanted servers, in the order of `servers`."""
     names = {one.name for one in servers}
     chosen = set([name for name in dict.fromkeys(wanted) if name in names][:most])
     return tuple(one for one in servers if one.name in chosen)
 
 
-def spelled(nodes: Iterable[str], servers: Sized) -> str:
+def format_server_list(nodes: Iterable[str], servers: Sized) -> str:
     """Name these servers with spaces between them. In a large cluster, neighbors become a range."""
     return in_ranges(sorted(nodes, key=number_of)) if is_large(servers) else " ".join(nodes)
 

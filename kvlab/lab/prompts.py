@@ -9,7 +9,7 @@ from collections.abc import Sequence
 from typing import Protocol
 
 from kvlab.errors import UserError
-from kvlab.facts.large_cluster import is_large, spelled
+from kvlab.facts.large_cluster import format_server_list, is_large
 from kvlab.lab.drawing.format_values import fit
 
 NUMBERS_COLUMNS = 30
@@ -63,7 +63,7 @@ class NumberPrompt:
         self.verb, self.names, self.asks = verb, names, asks
         self.numbers = " ".join(name.removeprefix("n") for name in names)
         if is_large(names) and asks == "which node":
-            self.numbers = fit(spelled(names, names).replace("n", ""), NUMBERS_COLUMNS)
+            self.numbers = fit(format_server_list(names, names).replace("n", ""), NUMBERS_COLUMNS)
         self.typed = ""
 
     @property
@@ -146,7 +146,7 @@ class SidesPrompt:
             keys = "Enter cuts" if self._has_two_sides else "a number moves a node"
         sides = self.sides
         if is_large(self.names):
-            left, right = (spelled(side.split(), self.names) for side in sides.split("|"))
+            left, right = (format_server_list(side.split(), self.names) for side in sides.split("|"))
             sides = f"{fit(left, NUMBERS_COLUMNS // 2)} | {fit(right, NUMBERS_COLUMNS // 2)}".strip()
         return f"cut {sides}   ({keys}, Esc: none)"
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from itertools import groupby
 
-from kvlab.facts.large_cluster import is_large, spelled
+from kvlab.facts.large_cluster import format_server_list, is_large
 from kvlab.lab.cable_faults import cable_faults
 from kvlab.lab.drawing.format_values import counted
 from kvlab.lab.picture.scene import Scene
@@ -35,7 +35,7 @@ def faults_of(scene: Scene) -> str:
 
 def _named(nodes: Sequence[str], scene: Scene) -> str:
     """Name these servers. In a large cluster, count them if that would get long."""
-    named = spelled(nodes, scene.servers)
+    named = format_server_list(nodes, scene.servers)
     return counted(len(nodes), "server") if is_large(scene.servers) and len(named) > NAMES_COLUMNS else named
 
 

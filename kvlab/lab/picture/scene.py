@@ -14,7 +14,7 @@ from kvlab.config import ClusterConfig
 from kvlab.copies import Key
 from kvlab.facts.design import quorums as design_quorums
 from kvlab.facts.gossip import Rumor, in_question, rumor_of
-from kvlab.facts.large_cluster import first_of, touched_by
+from kvlab.facts.large_cluster import choose_servers, touched_by
 from kvlab.facts.merkle_exchange import TreeComparison, comparison_of
 from kvlab.facts.quorum_counts import Count
 from kvlab.facts.quorum_overlap import Overlap, Quorums, overlap_of, quorums_of
@@ -166,7 +166,7 @@ def scene_of(film: Film, customers: Customers | None = None) -> Scene:
 def with_few_cards(scene: Scene) -> Scene:
     """Return the scene of a large cluster with only the servers that the key and its requests touch."""
     touched, others = touched_servers(scene), sorted((one.name for one in scene.servers), key=number_of)
-    servers = first_of(scene.servers, [*touched, *others], min(max(CARDS_MIN, len(touched)), CARDS_MAX))
+    servers = choose_servers(scene.servers, [*touched, *others], min(max(CARDS_MIN, len(touched)), CARDS_MAX))
     drawn = {one.name for one in servers}
     return replace(
         scene,

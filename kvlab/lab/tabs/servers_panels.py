@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from rich.cells import cell_len
 
-from kvlab.facts.large_cluster import is_large, spelled
+from kvlab.facts.large_cluster import format_server_list, is_large
 from kvlab.facts.server_status import Server
 from kvlab.lab.cable_faults import cable_faults
 from kvlab.lab.drawing.canvas import Canvas
@@ -89,7 +89,7 @@ def _fault(node: TracedNode, room: int) -> str:
 
 def network(view: View) -> list[str]:
     """Return a line for the cut, and a line for each group of slow or lossy links."""
-    sides = [spelled(group, view.model.ring.members) for group in view.groups]
+    sides = [format_server_list(group, view.model.ring.members) for group in view.groups]
     lines = [f"CUT   {' | '.join(sides)}"] if sides else []
     by_trouble: dict[str, list[set[NodeId]]] = {}
     one_way: dict[str, list[str]] = {}

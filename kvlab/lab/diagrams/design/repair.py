@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from kvlab.facts.design import sentences
 from kvlab.facts.design.repair import Difference, ReplicaRepair
 from kvlab.facts.design.sentences import seconds
-from kvlab.facts.large_cluster import first_of, is_large
+from kvlab.facts.large_cluster import choose_servers, is_large
 from kvlab.facts.server_phrases import names, number_of
 from kvlab.facts.server_status import Server
 from kvlab.lab.diagrams.fault_summary import faults_of
@@ -87,7 +87,7 @@ def _few(
             listed = listed[:count]
             break
         wanted = more
-    return [*first_of(servers, wanted or [one.name for one in servers], most)], listed
+    return [*choose_servers(servers, wanted or [one.name for one in servers], most)], listed
 
 
 def _name(server: Server) -> Span:

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from kvlab.facts.design import sentences
 from kvlab.facts.design.placement import Placement, Sample, place_of
-from kvlab.facts.large_cluster import spelled
+from kvlab.facts.large_cluster import format_server_list
 from kvlab.facts.ring import Arc
 from kvlab.facts.server_phrases import number_of
 from kvlab.lab.diagrams import ring as our_ring
@@ -131,7 +131,7 @@ def _remarks(scene: Scene, placement: Placement, width: int) -> Iterator[Block]:
         marked = " They are red on the ring." if sample.is_ring else ""
         yield Block(text_lines(f"Your method fails for {sample.errors:,} carts.{marked}", width, BAD))
     if placement.disagreeing:
-        others = spelled(placement.disagreeing, scene.servers)
+        others = format_server_list(placement.disagreeing, scene.servers)
         yield Block(
             text_lines(f"These are {sample.node}'s answers. Other ones come from {others}.", width, BAD)
         )
