@@ -123,6 +123,10 @@ class LoadGenerator:
         given = {name: value for name, value in msgspec.structs.asdict(settings).items() if value is not None}
         self.load = msgspec.structs.replace(self.load, **given)
 
+    def note_new_quorums(self) -> None:
+        """Don't blame later reads for missing a write that had a smaller quorum."""
+        self._staleness.start_over(self._world.at_ms())
+
     async def run(self, going: Callable[[], bool] = lambda: True) -> LoadFigures:
         """Run until the load ends, or until `going()` is false. Then wait until the last client is done."""
         world, meter = self._world, self._meter

@@ -20,12 +20,19 @@ class StaleReadDetector:
     """Knows the acknowledged writes of one load."""
 
     def __init__(self) -> None:
+        self._since_ms = -math.inf
         self._newest_ms: dict[Key, float] = {}
         self._acknowledged_ms: OrderedDict[tuple[Key, bytes], float] = OrderedDict()
 
+    def start_over(self, now_ms: float) -> None:
+        """From now on, a read only has to find the writes that begin after this moment."""
+        self._since_ms = now_ms
+        self._newest_ms.clear()
+
     def acknowledge(self, key: Key, value: bytes, began_ms: float, now_ms: float) -> None:
         """Note that a write has just been acknowledged."""
-        self._newest_ms[key] = max(began_ms, self._newest_ms.get(key, began_ms))
+        if began_ms >= self._since_ms:
+            self._newest_ms[key] = max(began_ms, self._newest_ms.get(key, began_ms))
         self._acknowledged_ms[key, value] = now_ms
         if len(self._acknowledged_ms) > WRITES_REMEMBERED:
             self._acknowledged_ms.popitem(last=False)

@@ -176,6 +176,18 @@ def test_read_is_stale_only_if_all_its_values_are_older_than_a_write(found, is_s
     assert detector.is_stale(b"k", found, detector.newest_ms(b"k")) is is_stale
 
 
+@pytest.mark.long
+def test_new_quorums_are_not_blamed_for_the_writes_before_them():
+    seen = []
+    run(
+        "cluster stage=5 nodes=3 r=1 w=1 read-repair=off service-time=1ms\npartition n1 | n2 n3\n"
+        "at 0s load 100/s for 3s keys=20\nat 1s heal\nat 1100ms quorum r=1 w=3",
+        seen,
+    )
+    stale = [sample.counts.stale for sample in seen if isinstance(sample, LoadSampled)]
+    assert sum(stale[:4]) > 0 == sum(stale[5:])
+
+
 # -- samples -------------------------------------------------------------------------------------
 
 
