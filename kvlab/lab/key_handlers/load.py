@@ -63,8 +63,11 @@ class LoadKeys:
 
     def _how_many_servers(self) -> Dialog:
         view = self._screen.view()
-        twice = min(2 * len(view.nodes), view.stage.nodes_max)
+        least, most = view.stage.nodes_min, view.stage.nodes_max
+        twice = min(2 * len(view.nodes), most)
         count = yield CountPrompt(f"{ENDS_CLUSTER} How many servers?", twice)
+        while not least <= int(count) <= most:
+            count = yield CountPrompt(f"This store needs {least} to {most} servers. How many?", twice)
         return f"fresh_cluster nodes={count}"
 
     def _how_many_zones(self) -> Dialog:

@@ -109,6 +109,8 @@ def next_key(view: View) -> str:
     summary = recent_summary(view.model, view.now_ms)
     if summary is None or not summary.servers or view.setting.rush:
         return ""
+    if summary.counts.held_back and not view.simulated:
+        return "Down sends fewer customers. With --world sim, time would slow down instead."
     cause = find_bottleneck(summary).cause
     if cause == "none" and (view.groups or view.in_state("down")):
         return "h heals the network." if view.groups else "r restarts a server, and so does a click."

@@ -187,7 +187,8 @@ def test_a_cluster_with_a_data_folder_is_never_replaced():
 def test_an_impossible_number_of_servers_leaves_the_cluster_and_its_load():
     with load_tab(5) as keys:
         assert "This ends the cluster and its data" in keys.press("l N")
-        assert "must be 3 to 100, not 101" in keys.press("1 0 1 enter")
+        assert "needs 3 to 100 servers" in keys.press("1 0 1 enter")
+        keys.press("escape")
         assert "cluster zones=0 zone-delay=40ms: expected" in keys.press("Z 0 enter")
         assert keys.lines == ["put cart:42 milk", "service-time 5ms", f"load 75/s {LOAD}"]
 
@@ -264,6 +265,24 @@ def test_more_servers_are_suggested_against_a_hot_key_only_until_they_are_tried(
         keys.press("N enter")
         assert "for one key, key:1" in keys.wait(3000)
         assert "Did the number of servers matter? Compare the rows." in keys.screen
+
+
+@pytest.mark.long
+def test_impossible_number_of_servers_is_asked_again():
+    with load_tab(5) as keys:
+        assert "This store needs 3 to 100 servers. How many?" in keys.press("N 1 enter")
+        assert "This store needs" in keys.press("1 0 1 enter")
+        assert "3/3 up" in keys.press("3 enter")
+
+
+@pytest.mark.long
+def test_processes_that_the_machine_cannot_load_point_to_the_simulator(monkeypatch):
+    monkeypatch.setattr("kvlab.script.load_generator.MODELED_IN_FLIGHT_MAX", 1)
+    with load_tab(1) as keys:
+        keys.press("l")
+        assert "--world sim" not in keys.wait(2000)
+        monkeypatch.setattr("kvlab.lab.tabs.view_model.View.simulated", False)
+        assert "With --world sim, time would slow down" in keys.wait(500)
 
 
 # -- rows ----------------------------------------------------------------------------------------
