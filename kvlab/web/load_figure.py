@@ -6,6 +6,7 @@ however fast the browser is. All their numbers come from facts/load.py and facts
 
 from __future__ import annotations
 
+import asyncio
 import math
 from collections.abc import Sequence
 from pathlib import Path
@@ -20,7 +21,7 @@ from kvlab.design.loader import declared
 from kvlab.errors import KvlabError
 from kvlab.facts.bottleneck import FULL, describe_bottleneck, find_bottleneck
 from kvlab.facts.load import LoadSummary, last_samples, summarize
-from kvlab.script.commands import Command, Load
+from kvlab.script.commands import At, Command, Load, SetLoad
 from kvlab.script.parse import parse_line
 from kvlab.script.session import ScriptSession
 from kvlab.trace.events import SAMPLE_MS, Event, LoadSampled
@@ -41,6 +42,19 @@ class Setting(msgspec.Struct, frozen=True):
     label: str
     config: dict[str, Any]
     rate: int
+    retries: int | None = None
+
+
+class Rush(msgspec.Struct, frozen=True):
+    """For a part of each test, `rate` requests per second arrive instead of the setting's."""
+
+    rate: int
+    from_ms: int
+    until_ms: int
+
+    def commands(self, usual_rate: int) -> list[Command]:
+        """Return the commands that begin and end the rush."""
+        return [At(self.from_ms, SetLoad(rate=self.rate)), At(self.until_ms, SetLoad(rate=usual_rate))]
 
 
 class Switch(msgspec.Struct, frozen=True):
@@ -63,6 +77,10 @@ class LoadPlan(msgspec.Struct, frozen=True, kw_only=True):
     own_settings: tuple[Setting, ...] = ()
     """Those for the reader's file, if they are others. That file replaces their `stage`."""
     switch: Switch = Switch()
+    rush: Rush | None = None
+    test_ms: int = TEST_MS
+    window_ms: int = WINDOW_MS
+    """No longer than a rush, or the calm time before it makes full servers look as if they had room."""
 
 
 class DrawnQueue(msgspec.Struct, frozen=True):
@@ -93,18 +111,23 @@ class LoadFrame(msgspec.Struct, frozen=True, kw_only=True):
 class LoadTest:
     """Simulated servers under a load. No node's events are traced, because that would be slow."""
 
-    def __init__(self, config: ClusterConfig, commands: Sequence[Command], load: Load) -> None:
+    def __init__(
+        self, config: ClusterConfig, before: str, together: Sequence[Command], plan: LoadPlan
+    ) -> None:
+        """Run the line `before`, if there is one, and then the commands `together` at the same time."""
+        self._plan = plan
         self.samples: list[LoadSampled] = []
         self._world = SimWorld(config_check.checked(config))
         self._world.tell_prints()
         self._world.watch(self._observe, traffic=False)
-        self._running = self._world.submit(lambda _: self._run([*commands, load]))
+        self._running = self._world.submit(lambda _: self._run(before, together))
 
-    async def _run(self, commands: Sequence[Command]) -> None:
+    async def _run(self, before: str, together: Sequence[Command]) -> None:
         await self._world.start()
         session = ScriptSession(self._world)
-        for command in commands:
-            await session.do(command)
+        if before:
+            await session.do(parse_line(before))
+        await asyncio.gather(*map(session.do, together))
 
     def _observe(self, event: Event) -> None:
         if isinstance(event, LoadSampled):
@@ -121,14 +144,20 @@ class LoadTest:
             if world.crash:
                 raise KvlabError(world.crash)
         measured_ms = round(self.samples[-1].at_ms - self.samples[0].since_ms)
-        return _frame_of(summarize(last_samples(self.samples, WINDOW_MS)), measured_ms)
+        summary = summarize(last_samples(self.samples, self._plan.window_ms))
+        return _frame_of(summary, measured_ms, self._plan)
 
 
-def _frame_of(summary: LoadSummary, measured_ms: int) -> LoadFrame:
+def _frame_of(summary: LoadSummary, measured_ms: int, plan: LoadPlan) -> LoadFrame:
     is_certain = measured_ms >= SENTENCE_FROM_MS
+    said = _sentence_of(summary) if is_certain else "The first customers arrive …"
+    if plan.rush and measured_ms > plan.rush.until_ms:
+        said = f"The rush is over. {said}"
+    elif plan.rush and measured_ms > plan.rush.from_ms:
+        said = f"The rush is here: {plan.rush.rate} requests a second."
     return LoadFrame(
         seconds=measured_ms / 1000,
-        is_over=measured_ms >= TEST_MS,
+        is_over=measured_ms >= plan.test_ms,
         offered=round(summary.offered_rate, 1),
         served=round(summary.served_rate, 1),
         unserved=round(summary.per_second(summary.latencies.unserved), 1),
@@ -139,7 +168,7 @@ def _frame_of(summary: LoadSummary, measured_ms: int) -> LoadFrame:
             DrawnQueue(server.node, round(server.busy, 4), server.queued, is_certain and server.busy >= FULL)
             for server in summary.servers
         ],
-        said=_sentence_of(summary) if is_certain else "The first customers arrive …",
+        said=said,
     )
 
 
@@ -187,8 +216,8 @@ class LoadFigure:
             "service_ms": BOOK_SERVICE_MS,
             "patience_ms": PATIENCE_MS,
             "frame_ms": SAMPLE_MS,
-            "seconds": TEST_MS // 1000,
-            "window_s": WINDOW_MS // 1000,
+            "seconds": plan.test_ms // 1000,
+            "window_s": plan.window_ms // 1000,
             "frame": self.result(0),
         }
 
@@ -223,10 +252,18 @@ class LoadFigure:
         return replace(setting, config=setting.config | {"stage": declared(file)})
 
     def _test_of(self, setting: Setting, is_on: bool) -> LoadTest:
-        switch = self._plan.switch if is_on else Switch()
+        plan = self._plan
+        switch = plan.switch if is_on else Switch()
         config = ClusterConfig(service_ms=BOOK_SERVICE_MS, **setting.config)
         # The load outlasts the test, so the last frame still has its queues.
         load = Load(
-            setting.rate, 2 * TEST_MS, keys=KEYS, arrivals="random", patience=PATIENCE_MS, hot=switch.hot
+            setting.rate,
+            2 * plan.test_ms,
+            keys=KEYS,
+            arrivals="random",
+            patience=PATIENCE_MS,
+            retries=setting.retries,
+            hot=switch.hot,
         )
-        return LoadTest(config, [parse_line(switch.command)] if switch.command else [], load)
+        rush = plan.rush.commands(setting.rate) if plan.rush else []
+        return LoadTest(config, switch.command, [load, *rush], plan)

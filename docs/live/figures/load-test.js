@@ -80,7 +80,7 @@ class KvLoadTest extends Drawn {
     const setting = this.first.settings[this.position];
     const { seconds, window_s: windowS } = this.first;
     const passed = Math.floor(this.frame?.seconds ?? 0);
-    const clock = `Second ${passed} of ${seconds}.${passed >= windowS ? ` The numbers cover the last ${windowS}.` : ""}`;
+    const clock = `Second ${passed} of ${seconds}.${passed >= windowS ? ` The numbers cover the last ${windowS} s.` : ""}`;
     const slow = ` Here it runs ${slowdown.toFixed(1)} times slower than real time, with the same results.`;
     this.$("output").textContent = setting;
     this.slider.setAttribute("aria-valuetext", setting);

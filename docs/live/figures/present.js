@@ -31,6 +31,7 @@ const STEPS = {
   more_servers: [...Array(4).fill("[type=range]"), ".kv-rule input"],
   cost_of_waiting: ["[type=range]", "[type=range]", ".kv-rule input"],
   fifty_servers: Array(2).fill("[type=range]"),
+  after_the_rush: [".kv-main", "[type=range]", "[type=range]"],
   trees: ["[data-way=changed]", ...[0, 1, 2, 3].map((level) => `.kv-differs[data-press^="${level} "]`), "[data-way=wiped]", '[data-press="0 0"]'],
 };
 
