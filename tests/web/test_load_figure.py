@@ -23,8 +23,8 @@ def result(name, label, is_on=False):
     return make(name).result(labels.index(label), is_on)
 
 
-def lesson(number):
-    return chapter(number).file("lesson.md").read_text(encoding="utf-8")
+def lesson(number, page="lesson.md"):
+    return chapter(number).file(page).read_text(encoding="utf-8")
 
 
 def ms(latency_ms):
@@ -56,7 +56,7 @@ def test_recording_is_the_end_of_the_first_test_and_its_lesson_shows_it(name):
     recorded = (ROOT / f"docs/live/figures/recordings/{name}.json").read_text(encoding="utf-8")
     assert json.loads(recorded) == first, "run `make generated-stills`"
     assert frames(name)[-1] == first["frame"]
-    text = lesson(int(first["chapter"][:2]))
+    text = lesson(int(first["chapter"][:2]), "further.md" if LOADS[name].rush else "lesson.md")
     assert f'data-figure="{name}"' in text
     assert f"]({name}.svg)" in text
 
@@ -108,6 +108,8 @@ def test_chapter_3_quotes_what_a_hot_key_does_to_eight_servers():
     hot = result("more_servers", "8", is_on=True)
     share = LOADS["more_servers"].switch.hot
     assert f"With {share}% of the requests for one key, eight servers serve only {served(hot)}" in lesson(3)
+    four = result("more_servers", "4", is_on=True)
+    assert f"four serve {served(four)} of the requests, and eight serve {served(hot)}" in lesson(3)
     [full] = [server.name for server in hot.servers if server.is_full]
     assert hot.said.startswith(f"{full} is full")
     assert "for one key" in hot.said
@@ -131,6 +133,21 @@ def test_chapter_9_needs_more_than_five_servers():
     assert "the hash map and five servers soon serve no request in time. Fifty serve all" in lesson(9)
 
 
+def test_servers_recover_from_a_rush_only_without_retries():
+    calm, retrying = (
+        {frame["seconds"]: frame for frame in frames("after_the_rush", position)} for position in (0, 1)
+    )
+    assert calm[1]["served_share"] == retrying[1]["served_share"] == 1
+    assert calm[2]["offered"] == pytest.approx(200, rel=0.1)
+    assert calm[2]["said"] == "The rush is here: 200 requests a second."
+    assert calm[3]["served_share"] < 0.5 < 0.9 < calm[4]["served_share"]  # "back in about two seconds"
+    assert (calm[10]["served_share"], retrying[10]["served_share"]) == (1, 0)
+    assert retrying[10]["offered"] == pytest.approx(70, rel=0.2)
+    assert "Retries add" in retrying[10]["said"]
+    after = [frame["said"] for seconds, frame in retrying.items() if seconds > 2]
+    assert all(said.startswith("The rush is over. All 5 running servers are full") for said in after)
+
+
 @pytest.mark.usefixtures("own_folder")
 @pytest.mark.parametrize(
     ("name", "number", "position", "servers"),
@@ -140,6 +157,13 @@ def test_solution_of_the_chapter_runs_as_the_readers_file(name, number, position
     text = (ROOT / f"docs/designs/chapter_{number}.py").read_text(encoding="utf-8")
     last = frames(name, position, text=text)[-1]
     assert (len(last["servers"]), last["served_share"]) == (servers, 1)
+
+
+@pytest.mark.usefixtures("own_folder")
+def test_chapter_1_explains_why_a_right_file_misses_writes():
+    text = (ROOT / "docs/designs/chapter_1.py").read_text(encoding="utf-8")
+    assert frames("more_customers", text=text)[-1]["said"].endswith("of reads missed a write.")
+    assert "even a right file misses writes" in lesson(1)
 
 
 @pytest.mark.usefixtures("own_folder")
