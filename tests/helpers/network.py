@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import TypeAlias
 
-from kvlab.messages import Message, NodeId, decode
+from kvlab.messages import Frame, Message, NodeId, decode
 from kvlab.world.sim import SimWorld
-from kvlab.world.sim.network import Life
+from kvlab.world.sim.network import Data, Life
 
 Dropped: TypeAlias = Callable[[str], None] | None
 Fate: TypeAlias = Callable[[NodeId, NodeId, Message], list[float]]
@@ -20,9 +20,10 @@ def meddle(world: SimWorld, fate: Fate) -> None:
     deliver = world.network.deliver
 
     def meddled(
-        sender: NodeId, generation: int, to: NodeId, data: bytes, dropped: Dropped, life: Life | None
+        sender: NodeId, generation: int, to: NodeId, data: Data, dropped: Dropped, life: Life | None
     ) -> None:
-        for delay_s in fate(sender, to, decode(data).body):
+        frame = data if isinstance(data, Frame) else decode(data)
+        for delay_s in fate(sender, to, frame.body):
             if delay_s:
                 world.loop.call_later(delay_s, deliver, sender, generation, to, data, dropped, life)
             else:
