@@ -165,7 +165,8 @@ class LoadGenerator:
                 times = self._arrival_times(world.at_ms() + 1000 / rate, ends_ms)
                 due_ms = next(times, None)
             early_ms = (ends_ms if due_ms is None else due_ms) - world.at_ms()
-            if early_ms > SAMPLE_MS:  # so a low rate doesn't delay a change or a stop
+            # A low rate shouldn't delay a change. But more timers would reorder a run without the model.
+            if early_ms > SAMPLE_MS and self.models_overload:
                 await world.sleep(SAMPLE_MS / 1000)
                 continue
             if early_ms > 0:

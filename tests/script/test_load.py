@@ -87,6 +87,12 @@ def test_load_without_the_model_has_its_released_text_and_also_figures():
     assert (step.took_ms, step.load.served, step.load.busy) == (900, 10, {})
 
 
+def test_slow_load_without_the_model_runs_as_in_version_0_10():
+    """Its last request is due together with the nodes' timers, so any other timer changes their order."""
+    (step,) = run("cluster stage=9\nload 3/s for 2500ms").steps
+    assert round(step.took_ms, 3) == 2003.983
+
+
 # -- overload ------------------------------------------------------------------------------------
 
 
