@@ -74,7 +74,9 @@ def keys(canvas: Canvas, view: View) -> None:
     canvas.put(4 + columns.key, 1, "VALUE", DIM)
     if not columns.nodes:
         canvas.put(5 + columns.key + columns.value, 1, "COPIES", DIM)
-    for node in view.nodes if columns.nodes else ():
+    for node in view.nodes:
+        if node.node not in columns.nodes:
+            continue
         color = node_color(node.node, node.state)
         name = node.node if len(node.node) < columns.pitch else node.node[1:]
         canvas.put(columns.nodes[node.node], 1, name.ljust(columns.pitch - 1), color, bold=True)
