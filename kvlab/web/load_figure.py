@@ -60,6 +60,8 @@ class Rush(msgspec.Struct, frozen=True):
 class Switch(msgspec.Struct, frozen=True):
     """A second control. While it's on, the `command` runs before the load, and `hot` is that of the load."""
 
+    name: str = ""
+    """It marks the table's rows with the switch on."""
     label: str = ""
     command: str = ""
     hot: float | None = None
@@ -210,6 +212,7 @@ class LoadFigure:
             "slider": plan.slider,
             "column": plan.column,
             "switch": plan.switch.label,
+            "switch_name": plan.switch.name,
             "settings": [setting.label for setting in plan.settings],
             "own_settings": [setting.label for setting in self._own_settings],
             "rate_max": max(setting.rate for setting in plan.settings),

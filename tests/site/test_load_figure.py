@@ -43,6 +43,24 @@ def test_keyboard_turns_up_the_load_until_the_server_drowns(quiet_page: Page) ->
     expect(figure.get_by_role("slider")).to_have_value("0")
 
 
+def test_rows_with_and_without_the_switch_stay_side_by_side(quiet_page: Page) -> None:
+    quiet_page.set_viewport_size({"width": 390, "height": 844})
+    quiet_page.goto("chapters/05_quorum/lesson/", wait_until="domcontentloaded")
+    figure = quiet_page.locator('[data-figure="cost_of_waiting"]')
+    figure.get_by_label("A slow n3").check()
+    expect(figure.get_by_role("button", name="Run")).to_be_visible(timeout=PATIENCE_MS)
+    expect(figure.locator(".kv-clock-line")).to_contain_text("Older requests also end in that time")
+    without, slow = (
+        figure.locator(".kv-picture").get_by_text(label, exact=True).locator("..")
+        for label in ("1", "1, slow n3")
+    )
+    expect(without).to_contain_text("5 and 14")
+    expect(slow).to_contain_text("100%")
+    expect(slow).not_to_contain_text("5 and 14")
+    expect(slow.locator(".kv-card")).to_have_count(1)
+    expect(without.locator(".kv-card")).to_have_count(0)
+
+
 def test_readers_file_gets_its_error_and_runs_after_the_repair(quiet_page: Page) -> None:
     quiet_page.goto("glossary/")
     save_file(quiet_page, STORE.replace("return self.store.get(key)", "while True: pass"))

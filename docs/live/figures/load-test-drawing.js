@@ -11,7 +11,7 @@ const CARD_HEIGHT = 50;
 const CARDS_MAX = 8; // more servers become a grid
 const GRID_COLUMNS = 10;
 const JOB = 6; // the room for one square of a queue
-const ROW_HEIGHT = 38;
+const ROW_HEIGHT = 31;
 const HEADER_HEIGHT = 40;
 const FLOW_PX = 1200; // how far the dots of a lane move in FLOW_MS: see kv-flow in small.css
 const FLOW_MS = 20000;
@@ -112,16 +112,30 @@ function result(frame, first, [servedX, latencyX], barWidth) {
   const kind = (ms) => (ms === null ? " kv-endless" : "");
   return (
     text(servedX, 15, `${number(frame.served)}/s, ${Math.floor(100 * frame.served_share)}%`) +
-    box(servedX, 21, ofRate(frame.offered), 9, "kv-outer") +
-    box(servedX, 21, ofRate(frame.served), 9, "kv-inner kv-served") +
+    box(servedX, 19, ofRate(frame.offered), 7, "kv-outer") +
+    box(servedX, 19, ofRate(frame.served), 7, "kv-inner kv-served") +
     text(latencyX, 15, `${milliseconds(frame.p50_ms)} and ${milliseconds(frame.p99_ms)}`) +
-    box(latencyX, 21, ofTime(frame.p99_ms), 9, `kv-outer${kind(frame.p99_ms)}`) +
-    box(latencyX, 21, ofTime(frame.p50_ms), 9, `kv-inner${kind(frame.p50_ms)}`)
+    box(latencyX, 19, ofTime(frame.p99_ms), 7, `kv-outer${kind(frame.p99_ms)}`) +
+    box(latencyX, 19, ofTime(frame.p50_ms), 7, `kv-inner${kind(frame.p50_ms)}`)
   );
 }
 
-function table(first, { position, results }, width) {
-  const labelWidth = Math.max(...[first.column, ...first.settings].map((label) => label.length)) * 7.5 + 18;
+/** Return the table's rows. If there's a switch, each setting has two: without it, and with it. */
+function rowsOf(first, { position, isOn, results }) {
+  return first.settings.flatMap((label, at) => {
+    const off = { label, frame: results.off[at], isCurrent: at === position && !isOn };
+    const on = {
+      label: `${label}, ${first.switch_name}`,
+      frame: results.on[at],
+      isCurrent: at === position && isOn,
+    };
+    return first.switch ? [off, on] : [off];
+  });
+}
+
+function table(first, rows, width) {
+  const labels = [first.column, ...rows.map(({ label }) => label)];
+  const labelWidth = Math.max(...labels.map((label) => label.length)) * 7.5 + 20;
   const step = (width - labelWidth) / 2;
   const columns = [labelWidth, labelWidth + step];
   const header =
@@ -130,18 +144,18 @@ function table(first, { position, results }, width) {
     text(columns[0], 31, "and share served", "kv-tiny kv-muted") +
     text(columns[1], 14, "Latency, ms", "kv-bold") +
     text(columns[1], 31, "p50 and p99", "kv-tiny kv-muted");
-  const rows = first.settings.map((label, row) => {
-    const isCurrent = row === position;
-    const frame = results[row];
+  const drawn = rows.map(({ label, frame, isCurrent }, row) => {
     const hasEnded = frame && frame.served_share !== null;
     const measured = hasEnded
       ? result(frame, first, columns, step - 12)
-      : columns.map((x) => text(x, 23, "?")).join("");
-    const name = text(6, 23, label, isCurrent ? "kv-bold" : "");
+      : columns.map((x) => text(x, 19, "?")).join("");
+    const name = text(6, 19, label, isCurrent ? "kv-bold" : "");
     const mark = isCurrent ? box(0, 0, width, ROW_HEIGHT - 2, "kv-card", 6) : "";
-    return moved(0, HEADER_HEIGHT + row * ROW_HEIGHT, mark + name + measured);
+    const beginsPair = first.switch && row % 2 === 0;
+    const rule = beginsPair ? box(0, -1.5, width, 1, "kv-trough", 0) : "";
+    return moved(0, HEADER_HEIGHT + row * ROW_HEIGHT, rule + mark + name + measured);
   });
-  return header + rows.join("");
+  return header + drawn.join("");
 }
 
 function described(frame) {
@@ -153,25 +167,30 @@ function described(frame) {
 }
 
 /**
- * Return the picture. `now` has the slider's `position`, the `frame` to show, the `results` by position, and `clockMs`,
- * by which the dots go on where the last picture left them.
+ * Return the picture. `now` has the slider's `position`, whether the switch `isOn`, the `frame` to show, the `results`
+ * (`off` and `on`) by position, and `clockMs`, by which the dots go on where the last picture left them.
  */
 export function picture(first, now, width) {
   const isWide = width >= SIDE_BY_SIDE_PX;
   const panel = isWide ? (width - PANEL_GAP) / 2 : width;
   const flowHeight = LANES_HEIGHT + SERVERS_HEIGHT + 2;
-  const tableHeight = HEADER_HEIGHT + first.settings.length * ROW_HEIGHT;
+  const rows = rowsOf(first, now);
+  const tableHeight = HEADER_HEIGHT + rows.length * ROW_HEIGHT;
   const [tableX, tableY] = isWide ? [panel + PANEL_GAP, 0] : [0, flowHeight + 14];
   const { frame } = now;
   const nothing = text(panel / 2, flowHeight / 2, NOT_MEASURED, "kv-centered kv-muted");
   const flow = frame
     ? lanes(frame, panel, now.clockMs) + moved(0, LANES_HEIGHT, servers(frame.servers, panel))
     : nothing;
-  const inside = flow + moved(tableX, tableY, table(first, now, panel));
+  const inside = flow + moved(tableX, tableY, table(first, rows, panel));
   const label = frame ? described(frame) : NOT_MEASURED;
   return svg(width, Math.max(flowHeight, tableY + tableHeight), label, inside, "img");
 }
 
 /** Show the end of the first setting's test. */
 export const still = (first, width) =>
-  picture(first, { position: 0, frame: first.frame, results: [first.frame], clockMs: 0 }, width);
+  picture(
+    first,
+    { position: 0, frame: first.frame, isOn: false, results: { off: [first.frame], on: [] }, clockMs: 0 },
+    width,
+  );

@@ -10,6 +10,8 @@ const MODEL_PAGE = new URL("../../load/", import.meta.url);
 const SLOW = 1.2; // from this factor on, the figure says that it's slower than real time
 const STUCK_S = 20; // how long the reader's code may work on one frame
 const OWN_HOW = "Each server runs your file of this chapter, as you last saved it, with its own constants.";
+const OLDER_REQUESTS =
+  "Older requests also end in that time, so “served” or “late” can be more than “offered”.";
 
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
@@ -68,19 +70,17 @@ class KvLoadTest extends Drawn {
   }
 
   picture(width) {
-    const { position, frame, shownResults: results } = this;
-    return picture(
-      this.first,
-      { position, frame, results, clockMs: this.test ? performance.now() : 0 },
-      width,
-    );
+    const { position, frame, results } = this;
+    const clockMs = this.test ? performance.now() : 0;
+    return picture(this.first, { position, isOn: this.switch.checked, frame, results, clockMs }, width);
   }
 
   update(slowdown = 1) {
     const setting = this.first.settings[this.position];
     const { seconds, window_s: windowS } = this.first;
     const passed = Math.floor(this.frame?.seconds ?? 0);
-    const clock = `Second ${passed} of ${seconds}.${passed >= windowS ? ` The numbers cover the last ${windowS} s.` : ""}`;
+    const covered = ` The numbers cover the last ${windowS} s. ${OLDER_REQUESTS}`;
+    const clock = `Second ${passed} of ${seconds}.${passed >= windowS ? covered : ""}`;
     const slow = ` Here it runs ${slowdown.toFixed(1)} times slower than real time, with the same results.`;
     this.$("output").textContent = setting;
     this.slider.setAttribute("aria-valuetext", setting);
