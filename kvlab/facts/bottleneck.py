@@ -16,6 +16,8 @@ from kvlab.text.script_words import quoted
 
 FULL = 0.95
 """The utilization from which a server counts as full."""
+NEARLY_FULL = 0.7
+"""The utilization from which a hot key is named, although its server still has room."""
 ABANDONED_SHARE = 0.5
 HOT_KEY_SHARE = 0.25
 """The shares of the full servers' work from which departed clients, or one key, are named as the cause."""
@@ -28,7 +30,8 @@ class Bottleneck(msgspec.Struct, frozen=True):
     """The full servers, and why they are full.
 
     unmeasured  no server has a service time
-    none        no server is full. `servers` has the busiest one, and `share` is its utilization
+    none        no server is full. `servers` has the busiest one, and `busy` is its utilization.
+                If it's nearly full of one `key`, that has this `share` of its work
     slow        they have a longer service time than the cluster
     key         `share` of their work is for this `key`
     abandoned   `share` of their work is for requests whose clients have stopped waiting
@@ -46,6 +49,7 @@ class Bottleneck(msgspec.Struct, frozen=True):
     service_ms: int = 0
     """Of a slow server."""
     retry_rate: float = 0.0
+    busy: float = 0.0
 
 
 def find_bottleneck(summary: LoadSummary) -> Bottleneck:
@@ -55,8 +59,7 @@ def find_bottleneck(summary: LoadSummary) -> Bottleneck:
         return Bottleneck("unmeasured")
     full = [server for server in summary.servers if server.busy >= FULL]
     if not full:
-        busiest = max(summary.servers, key=lambda server: server.busy)
-        return Bottleneck("none", (busiest.node,), measured, busiest.busy)
+        return _busiest_of(summary.servers)
     names, work_ms = tuple(server.node for server in full), sum(server.work_ms for server in full)
     if len(full) == 1 and measured > 1 and full[0].service_ms > summary.service_ms:
         return Bottleneck("slow", names, measured, service_ms=full[0].service_ms)
@@ -76,6 +79,16 @@ def find_bottleneck(summary: LoadSummary) -> Bottleneck:
     return Bottleneck("kind", names, measured, kind_ms / work_ms, kind=kind)
 
 
+def _busiest_of(servers: Sequence[ServerLoad]) -> Bottleneck:
+    """Describe the busiest of these servers, none of which is full."""
+    busiest = max(servers, key=lambda server: server.busy)
+    found = Bottleneck("none", (busiest.node,), len(servers), busy=busiest.busy)
+    key, key_ms = _hottest_key([busiest])
+    if busiest.busy >= NEARLY_FULL and key_ms > HOT_KEY_SHARE * busiest.work_ms:
+        return msgspec.structs.replace(found, key=key, share=key_ms / busiest.work_ms)
+    return found
+
+
 def _hottest_key(servers: Sequence[ServerLoad]) -> tuple[Key, float]:
     keys: Counter[Key] = Counter()
     for server in servers:
@@ -89,9 +102,10 @@ def describe_bottleneck(found: Bottleneck) -> str:
     if found.cause == "unmeasured":
         return "No running server has a service time, so none can be full."
     if found.cause == "none":
+        hot_key = f", and {share} of its work is for one key, {quoted(found.key)}" if found.key else ""
         if found.measured == 1:
-            return f"{found.servers[0]} isn't full: it's {share} busy."
-        return f"No server is full. The busiest, {found.servers[0]}, is {share} busy."
+            return f"{found.servers[0]} isn't full: it's {found.busy:.0%} busy{hot_key}."
+        return f"No server is full. The busiest, {found.servers[0]}, is {found.busy:.0%} busy{hot_key}."
     if found.cause == "slow":
         return f"{found.servers[0]} is full: it's slow, and takes {found.service_ms} ms for each message."
     work = f"{_full_servers(found)}, and {share} of {'its' if len(found.servers) == 1 else 'their'} work is"

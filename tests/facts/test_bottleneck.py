@@ -56,6 +56,8 @@ def test_unserved_requests_are_the_slowest(unserved, p99_ms):
     ("text", "said"),
     [
         ("stage=1 service-time=10ms\nload 90/s for 3s", "n1 isn't full: it's 90% busy."),
+        ("stage=1 service-time=10ms\nload 60/s for 3s hot=100%", "n1 isn't full: it's 60% busy."),
+        ("stage=1 service-time=10ms\nload 80/s for 3s hot=100%", "n1 isn't full: it's 80% busy, and 100% of"),
         ("stage=3 service-time=5ms\nload 50/s for 3s hot=100%", "No server is full. The busiest, n"),
         (
             "stage=1 service-time=10ms\nload 100/s for 3s reads=100%",

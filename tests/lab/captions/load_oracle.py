@@ -120,6 +120,11 @@ class RawRun:
         are_full = all(self.busy[node] + unfinished[node] > FULL - CLOSE for node in self.named)
         return are_full and all(self.busy[node] < FULL + CLOSE for node in rest)
 
+    def is_busy(self, node, percent):
+        """Return whether it has this utilization. Later clauses are about it."""
+        self.named = [node]
+        return is_close(percent, self.busy[node])
+
     def has_share(self, percent, belongs):
         work = defaultdict(float)
         for job in self.jobs:
@@ -174,9 +179,9 @@ RULES = {
     r"No node is up to take a request": lambda run: not run.up,
     r"No server is full": lambda run: max(run.busy.values()) < FULL + CLOSE,
     r"The busiest, (n\d+), is (\d+)% busy": lambda run, node, percent:
-        is_close(percent, run.busy[node]) and is_close(percent, max(run.busy.values())),
+        run.is_busy(node, percent) and is_close(percent, max(run.busy.values())),
     r"(n\d+) isn't full: it's (\d+)% busy": lambda run, node, percent:
-        run.up == {node} and is_close(percent, run.busy[node]) and int(percent) <= 100 * FULL,
+        run.up == {node} and run.is_busy(node, percent) and int(percent) <= 100 * FULL,
     r"(n\d+(?:(?:, | and )n\d+)*) (?:is|are) full": lambda run, names:
         run.are_full(re.findall(r"n\d+", names)),
     r"All (\d+) running servers are full": lambda run, count:

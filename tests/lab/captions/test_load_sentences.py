@@ -59,6 +59,7 @@ def under_load(stage, load, *before, **settings):
         (1, "52/s reads=100%", [], "n1 is full, and 100% of its work is for get. It can handle at most 50"),
         (1, "100/s retries=1", [], "customers who have left. Retries add 100 requests"),
         (3, "80/s hot=80%", [], "for one key, key:1."),
+        (3, "42/s hot=90%", [], "% busy, and 9"),  # nearly full, because of the hot key
         (5, "15/s", [], "No server is full. The busiest"),
         (5, "15/s", ["service-time 200ms at n2"], "n2 is full: it's slow, and takes 200 ms"),
         (5, "15/s", ["partition n1 n2 | n3 n4 n5"], "got no answer in time."),
