@@ -13,7 +13,6 @@ from __future__ import annotations
 import asyncio
 from collections import Counter
 from collections.abc import Awaitable, Callable, Iterator
-from contextlib import AsyncExitStack
 from itertools import accumulate
 from random import Random
 from typing import Literal, NamedTuple
@@ -108,7 +107,6 @@ class LoadGenerator:
         self._clients: set[asyncio.Task[None]] = set()
         self._attempts: set[asyncio.Task[Result]] = set()  # also those whose client has left
         self._errors: list[Exception] = []
-        self._on_exit = AsyncExitStack()
         self._is_sampling = False
 
     @property
@@ -130,8 +128,8 @@ class LoadGenerator:
     async def run(self, going: Callable[[], bool] = lambda: True) -> LoadFigures:
         """Run until the load ends, or until `going()` is false. Then wait until the last client is done."""
         world, meter = self._world, self._meter
-        async with self._on_exit:
-            await self._start_sampling_if_needed()
+        try:
+            self._start_sampling_if_needed()
             await meter.collect()
             self.since_ms, before_ms = world.at_ms(), meter.busy_ms.copy()
             await self._send_requests(going)
@@ -142,15 +140,20 @@ class LoadGenerator:
             worked = [node for node, ms in meter.busy_ms.items() if ms > before_ms[node]]
             busy_ms = {node: meter.busy_ms[node] - before_ms[node] for node in (*members, *worked)}
             await asyncio.gather(*self._clients)
+            if self._is_sampling:
+                await meter.flush()
+        finally:  # no await here: the garbage collector ends the loads of a simulation that was dropped
+            if self._is_sampling:
+                meter.stop()
         if self._errors:
             raise self._errors[0]
         return LoadFigures.from_counts(self._counts, duration_ms, busy_ms)
 
-    async def _start_sampling_if_needed(self) -> None:
+    def _start_sampling_if_needed(self) -> None:
         """Let the meter sample until the load ends. Otherwise, a node's busy time would die with the node."""
         if not self._is_sampling and (self._world.has_service_time or self._world.probed):
             self._is_sampling = True
-            await self._on_exit.enter_async_context(self._meter.sampling())
+            self._meter.start()
 
     # -- arrivals --------------------------------------------------------------------------------
 
@@ -159,7 +162,7 @@ class LoadGenerator:
         rate, times = self.load.rate, self._arrival_times(self.since_ms, ends_ms)
         due_ms = next(times, None)
         while going() and (due_ms is not None or self.models_overload):  # utilization needs the whole time
-            await self._start_sampling_if_needed()  # the nodes may have got a service time
+            self._start_sampling_if_needed()  # the nodes may have got a service time
             if self.load.rate != rate:
                 rate = self.load.rate
                 times = self._arrival_times(world.at_ms() + 1000 / rate, ends_ms)

@@ -9,8 +9,6 @@ from __future__ import annotations
 import asyncio
 import math
 from collections import Counter, OrderedDict, defaultdict
-from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
 
 from kvlab.copies import Key
@@ -81,16 +79,10 @@ class LoadMeter:
             self._sampler.cancel()
             self._sampler = None
 
-    @asynccontextmanager
-    async def sampling(self) -> AsyncIterator[None]:
-        """Sample during this block. If nothing else needs the meter, the last sample ends with the block."""
-        self.start()
-        try:
-            yield
-            if self._users == 1:
-                await self._sample()
-        finally:
-            self.stop()
+    async def flush(self) -> None:
+        """If the next `stop` ends the sampling, report what has happened since the last sample."""
+        if self._users == 1:
+            await self._sample()
 
     def remember(self, op: OpId, attempt: Attempt) -> None:
         """Note which attempt the operation `op` is."""

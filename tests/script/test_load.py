@@ -1,6 +1,8 @@
 """Loads: arrivals, impatient clients, their figures, and what a scenario can expect of them."""
 
+import gc
 import json
+import sys
 from collections import Counter
 from itertools import pairwise
 from pathlib import Path
@@ -12,13 +14,16 @@ from click.testing import CliRunner
 import kvlab
 from kvlab.check.durability import stale_reads
 from kvlab.cli import main
+from kvlab.config import ClusterConfig
 from kvlab.errors import UserError
 from kvlab.script import load_generator
 from kvlab.script.load_staleness import StaleReadDetector
-from kvlab.script.parse import ScriptError
+from kvlab.script.parse import ScriptError, parse_line
+from kvlab.script.session import ScriptSession
 from kvlab.script.validate import validated
 from kvlab.trace.events import LoadSampled
 from kvlab.trace.request_counts import merge_counts
+from kvlab.world.sim import SimWorld
 from tests.script.simulated import run
 
 ONE_SERVER = "cluster stage=1 service-time=10ms\n"
@@ -233,6 +238,24 @@ def test_node_that_leaves_during_a_load_keeps_its_busy_time():
     during, after = figures(f"{cluster}at 0s load 60/s for 2s\nat 1s remove n2\nat 3s load 60/s for 1s")
     assert during.busy["n2"] > 0.1
     assert "n2" not in after.busy
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("generation", [0, 1, 2])
+def test_simulation_can_be_dropped_in_the_middle_of_a_load(monkeypatch, generation):
+    """The lab does that for a branch. The garbage collector then ends its coroutines, in any order."""
+    errors = []
+    monkeypatch.setattr(sys, "unraisablehook", errors.append)
+    world = SimWorld(ClusterConfig(stage=1))
+    world.run(world.start())
+    session = ScriptSession(world)
+    world.submit(lambda _, do=session.do: do(parse_line("load 300/s for 9s patience=50ms")))
+    gc.collect(generation)  # so the coroutines have different ages
+    world.run(world.set_service_time(5))
+    world.run_to(600)
+    del world, session
+    gc.collect()
+    assert errors == []
 
 
 def test_load_without_the_model_makes_no_samples():
