@@ -15,13 +15,18 @@ FILL = """() => {
 }"""
 """Fills the browser's storage."""
 
-CAN_INTERRUPT = """async (text) => {
+CAN_INTERRUPT = """async (solution) => {
+    const slowLine = "        sum(range(1_000_000))\\n";
+    const text = solution.replace("        self.index(key)\\n\\n    def index", (end) => slowLine + end);
+    if (text === solution) throw new Error("the solution no longer has the line to slow down");
     const { checker } = document.querySelector("kv-exercise");
     const request = { design: { chapter: "mydb-9", text }, part: "is_quiet_with_many_carts/0" };
     const hear = () => checker.ask("solution", { chapter: "mydb-1" });
     return (await checker.attempt("run_part", request, { hear })) === null && checker.hasTokens;
 }"""
-"""Begins a long part on this file of chapter 9, and returns whether another request has ended it."""
+"""Begins a long part on this file of chapter 9, and returns whether another request has ended it.
+
+Each write gets slower. Otherwise, a fast machine ends the part before its worker looks at the token."""
 
 
 def open_exercise(page: Page, chapter: int) -> None:
