@@ -159,7 +159,7 @@ def test_a_key_of_another_layout_or_encoding_is_explained(terminal: Terminal) ->
     terminal.shows("3/3 up")
     terminal.press("-H", "d0", "b9")  # the key of q in a Russian layout
     terminal.shows("switch the layout")
-    terminal.press("-H", "e9", "79")  # an accented letter in Latin-1, and y
+    terminal.press("-H", "fc")  # ü in Latin-1. No UTF-8 begins with this byte, so it needs no key after it.
     terminal.shows("isn't UTF-8")
     terminal.press("q")
     terminal.shows("ended=0")
