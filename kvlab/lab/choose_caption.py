@@ -10,7 +10,7 @@ from kvlab.lab.captions.scene_caption import repair_advice, sentence
 from kvlab.lab.drivers.seek_targets import Moment
 from kvlab.lab.picture.animation import Film
 from kvlab.lab.screen.advice import advice_after
-from kvlab.lab.screen.last_load import at_last_load, with_its_rate
+from kvlab.lab.screen.last_load import at_last_load, last_load_sentence
 from kvlab.lab.screen.load_captions import lasting_failure, load_sentence, next_key
 from kvlab.lab.tabs.view_model import Caption, View
 from kvlab.lab.tour_runner import TourRunner
@@ -34,7 +34,7 @@ def _in_the_load_tab(view: View, usual: Caption, touring: TourRunner) -> Caption
         return caption
     if touring.is_alone and view.trials:
         then = None if view.loading else at_last_load(view)
-        return caption if then is None else replace(caption, sentence=with_its_rate(then))
+        return caption if then is None else replace(caption, sentence=last_load_sentence(then))
     if view.setting.demand is not None:
         return Caption(caption.sentence, lasting_failure(view) or next_key(view))
     if view.loading or not view.in_state("up"):

@@ -24,7 +24,7 @@ from kvlab.lab.drawing.format_values import short_ms
 from kvlab.lab.drivers.base import WorldDriver
 from kvlab.lab.drivers.simulated import BUDGET_S
 from kvlab.lab.experiment.facts import facts_of
-from kvlab.lab.screen.last_load import at_last_load, with_its_rate
+from kvlab.lab.screen.last_load import at_last_load, last_load_sentence
 from kvlab.lab.tabs.build_view import view_of
 from kvlab.lab.tabs.view_model import View
 from kvlab.lab.terminal.signals import ending_signals
@@ -225,7 +225,7 @@ def _measured(then: View) -> str:
     """Say what the load tab would show."""
     now = facts_of(then.model, then.now_ms).now
     waits = "" if now.p99_ms is None else f", and p99 is {short_ms(now.p99_ms)}"
-    return f"{with_its_rate(then)} {now.served:,.0f} a second are served{waits}."
+    return f"{last_load_sentence(then)} {now.served:,.0f} a second are served{waits}."
 
 
 async def run_plain(plain: Plain) -> None:

@@ -17,7 +17,7 @@ from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import write
 from kvlab.lab.screen import compose as lab_screen
 from kvlab.lab.screen.caption import click_hint
-from kvlab.lab.screen.last_load import with_its_rate
+from kvlab.lab.screen.last_load import last_load_sentence
 from kvlab.lab.screen.tally_row import tally_line
 from kvlab.lab.tabs import load
 from kvlab.lab.tabs.view_model import Narration, View
@@ -72,7 +72,9 @@ def _with_step(canvas: Canvas, view: View, scene: Scene | None) -> None:
 
 def _load(canvas: Canvas, then: View) -> None:
     """Draw the charts and the bars of the load tab, with its sentence."""
-    lines = shortened(wrapped(with_its_rate(then), canvas.width - 2), SENTENCE_ROWS, canvas.width - 2, "…")
+    lines = shortened(
+        wrapped(last_load_sentence(then), canvas.width - 2), SENTENCE_ROWS, canvas.width - 2, "…"
+    )
     rows = canvas.height - SENTENCE_ROWS
     load.draw_facts(canvas.part(0, 0, height=rows), facts_of(then.model, then.now_ms))
     canvas.write(1, rows, lines, TEXT, bold=True)

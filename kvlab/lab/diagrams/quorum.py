@@ -218,6 +218,6 @@ def _listed(rows: tuple[Row, Row], overlap: Overlap) -> Iterator[Line]:
     for row in rows:
         yield row.side.label
         counted = row.group.counted if row.group else ()
-        yield [Span(f"{row.side.did}: {quorum_marks.in_a_line(counted)}", TEXT)]
+        yield [Span(f"{row.side.did}: {quorum_marks.names_or_count(counted)}", TEXT)]
     if overlap.both is not None:
         yield quorum_marks.all_in_both(overlap.both)

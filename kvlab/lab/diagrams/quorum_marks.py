@@ -49,9 +49,10 @@ def counted(side: Side, width: int) -> Line:
     return [Span(first_that_fits(width, f"✓ {side.did}", "✓").center(width), BACKGROUND, side.color, True)]
 
 
-def in_a_line(nodes: Sequence[str]) -> str:
+def names_or_count(nodes: Sequence[str]) -> str:
+    """List these servers by name, or count them if they are too many for a line."""
     return f"{len(nodes)} servers" if is_large(nodes) else " ".join(nodes) or "none"
 
 
 def all_in_both(both: Sequence[str]) -> Line:
-    return [Span(f"in both: {in_a_line(both)}", ACCENT, bold=True)]
+    return [Span(f"in both: {names_or_count(both)}", ACCENT, bold=True)]

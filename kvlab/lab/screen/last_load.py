@@ -24,7 +24,7 @@ def at_last_load(view: View) -> View | None:
     return replace(view, model=model, now_ms=samples[-1].at_ms)
 
 
-def with_its_rate(then: View) -> str:
+def last_load_sentence(then: View) -> str:
     """Name the measured rate of a view from `at_last_load`, and its bottleneck."""
     summary = recent_summary(then.model, then.now_ms)
     assert summary is not None
