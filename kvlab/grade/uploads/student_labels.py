@@ -21,6 +21,8 @@ OTHER_CODE: Key = ""
 
 
 class Label(NamedTuple):
+    """The words of a folder's or a file's name that identify its student."""
+
     text: str
     doubt: str = ""
     """Why the instructor must say whose it is."""
