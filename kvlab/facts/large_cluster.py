@@ -16,7 +16,7 @@ def is_large(servers: Sized) -> bool:
     return len(servers) > DRAWN_MAX
 
 
-def touched_by(key: bytes, servers: Sequence[Server]) -> list[str]:
+def nodes_for_key(key: bytes, servers: Sequence[Server]) -> list[str]:
     """Return the key's replicas, and then the other servers that have or had a copy or a hint of it.
 
     If no replicas are named, each server counts as one. Then only those with a copy are returned.

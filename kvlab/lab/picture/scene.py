@@ -14,7 +14,7 @@ from kvlab.config import ClusterConfig
 from kvlab.copies import Key
 from kvlab.facts.design import quorums as design_quorums
 from kvlab.facts.gossip import Rumor, in_question, rumor_of
-from kvlab.facts.large_cluster import choose_servers, touched_by
+from kvlab.facts.large_cluster import choose_servers, nodes_for_key
 from kvlab.facts.merkle_exchange import TreeComparison, comparison_of
 from kvlab.facts.quorum_counts import Count
 from kvlab.facts.quorum_overlap import Overlap, Quorums, overlap_of, quorums_of
@@ -184,7 +184,7 @@ def touched_servers(scene: Scene) -> list[str]:
     connected = [phone.server for phone in scene.phones if phone.server is not None]
     called = [end for one in scene.between_servers() if one.op for end in (one.sender, one.to)]
     members = {one.name for one in everyone}
-    touched = dict.fromkeys([*asked, *connected, *touched_by(scene.key, everyone), *called])
+    touched = dict.fromkeys([*asked, *connected, *nodes_for_key(scene.key, everyone), *called])
     return [name for name in touched if name in members]
 
 

@@ -6,7 +6,7 @@ from msgspec.structs import replace
 from rich.cells import cell_len
 
 from kvlab.core.hashing import RING_SIZE, token
-from kvlab.facts.large_cluster import choose_servers, in_trouble, is_large, touched_by
+from kvlab.facts.large_cluster import choose_servers, in_trouble, is_large, nodes_for_key
 from kvlab.facts.server_status import Server
 from kvlab.facts.stale_replicas import ring_of
 from kvlab.lab.drawing.canvas import Canvas
@@ -39,7 +39,7 @@ def draw(canvas: Canvas, view: View) -> None:
 
 def _few(canvas: Canvas, view: View) -> None:
     """List the servers that the key touches, and then those in trouble. The ring has no room for its arcs."""
-    wanted = [*touched_by(view.key, view.servers), *in_trouble(view.servers)]
+    wanted = [*nodes_for_key(view.key, view.servers), *in_trouble(view.servers)]
     servers = choose_servers(view.servers, wanted or view.in_state("up"), FEW_MAX)
     count, key = f"{len(servers)} of {len(view.nodes)} servers", printable(view.key, 14)
     which = f"{count}: first those that {key} touches, then those in trouble."
