@@ -1,18 +1,26 @@
-# Builds the book and publishes it on GitHub Pages. First choose "GitHub Actions" as the source, in the repository's
-# settings under Pages. docs/publish.md has all steps.
+# Builds the book and publishes it on GitHub Pages, after a push to main has passed the tests. A run that you start
+# by hand doesn't wait for them. First choose "GitHub Actions" as the source, in the repository's settings under
+# Pages. docs/publish.md has all steps.
 name: Publish the book
 
 on:
-  push: { branches: [main] }
+  workflow_run: { workflows: [Tests], types: [completed], branches: [main] }
   workflow_dispatch:
 
 permissions: { contents: read, pages: write, id-token: write }
 
-# Finish a publication that has begun. Of those that wait, only the newest counts.
-concurrency: { group: pages, cancel-in-progress: false }
-
 jobs:
   publish:
+    # A pull request can come from a fork's branch named main, so the event must be a push.
+    # github.sha is the newest commit of the default branch. This job builds it, so it must be the tested one.
+    if: >-
+      github.event_name == 'workflow_dispatch'
+      || (github.event.workflow_run.conclusion == 'success'
+      && github.event.workflow_run.event == 'push'
+      && github.event.workflow_run.head_sha == github.sha)
+    # Finish a publication that has begun. Of those that wait, only the newest counts.
+    # The group is the job's, so a run that skips the job doesn't replace one that waits.
+    concurrency: { group: pages, cancel-in-progress: false }
     runs-on: ubuntu-latest
     environment: { name: github-pages, url: "${{ steps.deployment.outputs.page_url }}" }
     steps:

@@ -1,7 +1,7 @@
 # Runs the tests for each push: with the usual packages, and with the oldest and newest that pyproject.toml allows.
 # Also once a week, because the newest packages change without a push. The site's tests take longest, so a push
 # runs them once, with the usual packages. The oldest and newest get their turn once a week.
-name: Tests
+name: Tests  # book.yml waits for the workflow with this name
 
 on:
   push:
@@ -10,6 +10,11 @@ on:
   schedule: [{ cron: "17 5 * * 1" }]
 
 permissions: { contents: read }
+
+# A push cancels the earlier run of its branch or pull request. A run with a sweep has a group of its own.
+concurrency:
+  group: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && github.ref || github.run_id }}
+  cancel-in-progress: true
 
 jobs:
   test:
