@@ -67,7 +67,9 @@ class Graded(msgspec.Struct, frozen=True):
     @property
     def total(self) -> float | None:
         """Return the sum of the points. None if there's nothing to grade, or a chapter is ungraded."""
-        return sum(self.scores.values()) if self.scores and not self.ungraded else None
+        if not self.scores or self.ungraded:
+            return None
+        return round(sum(self.scores.values()), 6)  # without it, 1.1 + 2.2 is 3.3000000000000003
 
 
 def grade_all(

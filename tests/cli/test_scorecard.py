@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from pathlib import Path
 
 import pytest
@@ -188,6 +189,16 @@ def test_refused_requests_are_neither_fast_nor_capacity(
     assert "too few operations succeeded" in said
 
 
+def test_json_has_no_floating_point_noise() -> None:
+    score = scorecard.Score(
+        stage=5, name="5 quorum", nodes=5, p50_ms=3.325999999999567, p99_ms=None, dead=2 / 3, cut=1.0,
+        requests=0.1 + 0.2, data=1.5, moved=None, stale=1 / 50_000, lost=0, keys=200, differ=0,
+    )  # fmt: skip
+    fields = json.loads(scorecard.json_row(score))
+    assert (fields["p50_ms"], fields["p99_ms"], fields["dead"]) == (3.326, None, 0.666667)
+    assert (fields["requests"], fields["stale"], fields["undecided"]) == (0.3, 0.00002, [])
+
+
 def test_unknown_stage_is_refused() -> None:
     with pytest.raises(UserError, match="there is no stage 11"):
         scorecard.entries([11], 1)
@@ -201,6 +212,7 @@ def test_command_prints_a_card_or_json() -> None:
     assert done.stdout.splitlines()[2].startswith("1 hashmap")
     as_json = CliRunner().invoke(main, ["scorecard", "1", "--json"])
     assert json.loads(as_json.stdout)["lost"] > 0
+    assert not re.search(r"\.\d{7}", as_json.stdout)
     assert CliRunner().invoke(main, ["scorecard", "0"]).exit_code == 2
 
 

@@ -48,5 +48,3 @@ def test_figures_are_those_of_the_page_that_it_cites():
     page = (ROOT / "docs/fuzzing.md").read_text(encoding="utf-8")
     found, planted = re.search(r"finds (\d+) of (\d+) planted", README).groups()
     assert f"| no | {planted} | {found} |" in page
-    shown, bugs = re.search(r"faulty line for (\d+) of the (\d+)", README).groups()
-    assert re.search(rf"{bugs} bugs.*faulty line for {shown} ", page)

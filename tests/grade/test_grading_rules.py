@@ -75,6 +75,11 @@ def test_correction_counts_even_if_no_other_student_has_begun_its_chapter(grade)
     assert json.loads(grade({"ann/store.py": GOOD}, "", "--json").stdout)["total"] == 19
 
 
+def test_total_of_fractional_corrections_has_no_floating_point_noise(grade):
+    write({OUT / "corrections.csv": "ann,1,1.1,On paper\nann,2,2.2,On paper"})
+    assert json.loads(grade({"ann/store.py": GOOD}, "", "--json").stdout)["total"] == 3.3
+
+
 @pytest.mark.parametrize("head", ["Hash map discussion (5)", "Chapter 1 reading quiz (5)"])
 def test_column_is_not_filled_because_of_a_word_in_its_title(head, grade):
     done = grade({"Ada Brook/store.py": GOOD}, CANVAS.format(head, 10))
