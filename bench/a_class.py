@@ -4,17 +4,14 @@ from __future__ import annotations
 
 import math
 import os
-import subprocess
-import sys
 import tempfile
 import time
 from collections.abc import Iterator
+from functools import partial
 from pathlib import Path
 
-import click
-
-from bench.figure import Figure, Ratio
-from bench.simulator import RELEASE, ROOT, unpack_release
+from bench.figure import Figure
+from bench.release import command_s, no_slower, with_release
 from kvlab.course.exercise_interface import our_projects
 from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.mydb.task import task
@@ -41,32 +38,15 @@ def measure() -> Iterator[Figure]:
             raise RuntimeError(f"the right design of {name} doesn't pass")
         what = f"{name} for a class of {CLASS}: {rounds} times {cores} designs"
         yield Figure(what, [rounds * minutes], "min")
-    yield from _beside_the_release()
+    yield from with_release(_against_release)
 
 
-def _beside_the_release() -> Iterator[Figure]:
-    """In each chapter, one student has finished, one is halfway, and one has only begun."""
-    with tempfile.TemporaryDirectory(prefix="kvlab-release-") as name:
-        release = Path(name)
-        if problem := unpack_release(release, parts=()):
-            click.echo(f"Not measured: grading, compared with release {RELEASE}. {problem}", err=True)
-            return
-        subprocess.run(
-            [sys.executable, "-m", "compileall", "-q", release / "kvlab", ROOT / "kvlab"], check=True
-        )
-        for chapter in range(5, 10):
-            count = len(task(chapter).milestones)
-            for student, done in {"ann": count, "ben": count // 2, "eva": 1}.items():
-                (folder := release / "class" / student).mkdir(parents=True, exist_ok=True)
-                (folder / task(chapter).piece).write_text(solution_text(chapter, done), encoding="utf-8")
-        ratio = _grading_s(ROOT, release / "class") / _grading_s(release, release / "class")
-        yield Ratio("processor time to grade mydb-5 to mydb-9 / last release", [ratio], at_most=1.1)
-
-
-def _grading_s(code: Path, submissions: Path) -> float:
-    command = [sys.executable, "-P", "-m", "kvlab", "grade", str(submissions)]
-    with tempfile.TemporaryDirectory() as folder:
-        env, before = os.environ | {"PYTHONPATH": str(code), "XDG_STATE_HOME": folder}, os.times()
-        subprocess.run(command, cwd=folder, env=env, stdout=subprocess.DEVNULL, check=True)
-    after = os.times()
-    return after.children_user + after.children_system - before.children_user - before.children_system
+def _against_release(release: Path) -> Iterator[Figure]:
+    """Grade three students in each chapter: one has finished, one is halfway, and one has only begun."""
+    for chapter in range(5, 10):
+        count = len(task(chapter).milestones)
+        for student, done in {"ann": count, "ben": count // 2, "eva": 1}.items():
+            (folder := release / "class" / student).mkdir(parents=True, exist_ok=True)
+            (folder / task(chapter).piece).write_text(solution_text(chapter, done), encoding="utf-8")
+    one_round = partial(command_s, release, "grade", release / "class", "--jobs", "1")
+    yield from no_slower("CPU of grading mydb-5 to mydb-9", one_round)

@@ -11,7 +11,8 @@ from pathlib import Path
 from random import Random
 from tempfile import TemporaryDirectory
 
-from bench.figure import Figure, seconds
+from bench.figure import Figure, Invariant, seconds
+from bench.release import no_slower, side_by_side, with_release
 from kvlab.check.history import Operation
 from kvlab.check.linearizability import by_search
 from kvlab.check.linearizability_zones import by_zones
@@ -27,6 +28,19 @@ from tests.helpers.variants import design_file, design_files
 from tests.pitfalls.designs import DESIGNS
 
 FOUR = ClusterConfig(stage=4, timeout_ms=200)
+
+# This script also runs with the kvlab of the release. So it may use only what that has.
+FUZZING = """
+import hashlib, sys, time
+from kvlab.design.loader import declared
+from kvlab.fuzz.search import hurried, search
+
+configs, began = [hurried(5), hurried(declared(sys.argv[1]))], time.process_time()
+runs = [run for config in configs for run in search(config, range(1, 5))]
+took_s = time.process_time() - began
+outcomes = [(str(run.kind), run.asked, run.answered, run.struck) for run in runs]
+print(took_s, hashlib.sha256(repr(outcomes).encode()).hexdigest())
+"""
 
 
 def measure() -> Iterator[Figure]:
@@ -44,6 +58,21 @@ def measure() -> Iterator[Figure]:
     runs = [1000 * seconds(lambda: by_search(repeating)) for _ in range(5)]
     yield Figure("search for an order, 1,000 operations, 10 clients", runs, "ms")
     yield from _designs()
+    yield from with_release(against_release)
+
+
+def against_release(release: Path) -> Iterator[Figure]:
+    """Fuzz stage 5 and the release's `abd.py` with both versions, which must do the same runs."""
+    digests: set[str] = set()
+
+    def one_round() -> tuple[float, float]:
+        runs = side_by_side(release, ["-c", FUZZING, release / "docs" / "designs" / "abd.py"])
+        (ours_s, our_digest), (theirs_s, their_digest) = (run.output.split() for run in runs)
+        digests.update((our_digest, their_digest))
+        return float(ours_s), float(theirs_s)
+
+    yield from no_slower("CPU of the fuzzer", one_round)
+    yield Invariant("different results of those runs of the fuzzer", [len(digests)], "results", at_most=1)
 
 
 def _designs() -> Iterator[Figure]:

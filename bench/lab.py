@@ -158,7 +158,6 @@ def measure() -> Iterator[Figure]:
     yield from _at_rest(9)
     yield from _moving()
     yield from _loaded()
-    yield from _large()
     yield from _busy()
     yield from _frames()
 
@@ -228,7 +227,7 @@ def _loaded() -> Iterator[Figure]:
     lab.close()
 
 
-def _large() -> Iterator[Figure]:
+def measure_large() -> Iterator[Figure]:
     """Compare a key on 100 simulated servers with one on 5, under the same load. It draws the open tab."""
     slowest_ms: defaultdict[tuple[str, int], list[float]] = defaultdict(list)
     for nodes in (5, 100) * LARGE_ROUNDS:

@@ -3,24 +3,18 @@
 from __future__ import annotations
 
 import math
-import os
-import subprocess
-import sys
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator
 from pathlib import Path
-from tempfile import TemporaryDirectory
-from typing import Literal, NamedTuple
+from typing import Literal
 
 import click
 
 import kvlab
-from bench.cases import TIMING
-from bench.figure import Figure, Invariant, Ratio
-from bench.simulator import RELEASE, ROOT, unpack_release
+from bench.figure import Figure, Ratio
+from bench.release import no_slower, side_by_side, with_release
 from kvlab.config import BOOK_SERVICE_MS
 
 SERVICE_TIME = f"{BOOK_SERVICE_MS}ms"
-ROUNDS = 3
 
 REQUESTS_BY_UTILIZATION = {0.5: 10_000, 0.8: 50_000, 0.9: 200_000}
 """A busier queue forgets its past more slowly, so its mean needs more requests."""
@@ -32,27 +26,17 @@ FIRST_RATE = 64
 PRECISION = 1.03
 """The search ends when a rate that is too high is at most this many times one that was served."""
 
-CHECKED_CHAPTERS = (3, 5, 7)
-DESIGNS = Path("docs/designs")
-
-# The two scripts also run with the kvlab of the release. So they may use only what that has.
-FUZZING = """
-import hashlib, sys, time
-from kvlab.design.loader import declared
-from kvlab.fuzz.search import hurried, search
-
-configs, began = [hurried(5), hurried(declared(sys.argv[1]))], time.process_time()
-runs = [run for config in configs for run in search(config, range(1, 5))]
-took_s = time.process_time() - began
-outcomes = [(str(run.kind), run.asked, run.answered, run.struck) for run in runs]
-print(took_s, hashlib.sha256(repr(outcomes).encode()).hexdigest())
-"""
+# This script also runs with the kvlab of the release. So it may use only what that has.
 LOADING = """
-import sys, time
-from kvlab.cluster import Cluster
+import time
+from pathlib import Path
+import kvlab
 
-design, options, *service_time = sys.argv[1:]
-with Cluster(design, nodes=50, **{"service_time": ms for ms in service_time}) as cluster:
+design = Path(kvlab.__file__).parents[1] / "docs" / "designs" / "chapter_9.py"
+settings, options = {"service_time": "1ms"}, "arrivals=random patience=300ms"
+if kvlab.__version__ == "0.10.0":  # it has no queues
+    settings, options = {}, ""
+with kvlab.Cluster(design, nodes=50, **settings) as cluster:
     cluster.wait("1s")
     began = time.process_time()
     [result] = cluster.run(f"load 2500/s for 2s keys=5000 reads=80% {options}")
@@ -64,13 +48,7 @@ def measure() -> Iterator[Figure]:
     yield from against_theory()
     yield from against_processes()
     yield from scaling()
-    with TemporaryDirectory(prefix="kvlab-release-") as folder:
-        if problem := unpack_release(Path(folder)):
-            click.echo(f"Not measured: processor time, compared with release {RELEASE}. {problem}", err=True)
-            return
-        yield from cost_of_checks(Path(folder))
-        yield from cost_of_the_fuzzer(Path(folder))
-        yield from cost_of_a_request(Path(folder))
+    yield from with_release(cost_of_a_request)
 
 
 # -- latency ---------------------------------------------------------------------------------------
@@ -138,79 +116,23 @@ def highest_rate(can_serve: Callable[[int], bool]) -> int:
 # -- processor time --------------------------------------------------------------------------------
 
 
-class Timed(NamedTuple):
-    """What a script has printed: its processor time, and then a text."""
-
-    seconds: float
-    text: str
-
-
-def cost_of_checks(release: Path) -> Iterator[Figure]:
-    """Time the checks of the release's own files, because ours may have changed."""
-    ratios = []
-    for seed in range(1, ROUNDS + 1):
-        ours_s = theirs_s = 0.0
-        for chapter in CHECKED_CHAPTERS:
-            arguments = f"mydb-{chapter}", release / DESIGNS / f"chapter_{chapter}.py", seed
-            ours, theirs = side_by_side(TIMING, release, arguments, arguments)
-            ours_s, theirs_s = ours_s + ours.seconds, theirs_s + theirs.seconds
-        ratios.append(ours_s / theirs_s)
-    yield Ratio("CPU of checks, this code / last release", ratios, at_most=1.05)
-
-
-def cost_of_the_fuzzer(release: Path) -> Iterator[Figure]:
-    arguments = [release / DESIGNS / "abd.py"]
-    rounds = [side_by_side(FUZZING, release, arguments, arguments) for _ in range(ROUNDS)]
-    ratios = [ours.seconds / theirs.seconds for ours, theirs in rounds]
-    yield Ratio("CPU of the fuzzer, this code / last release", ratios, at_most=1.05)
-    digests = {run.text for both in rounds for run in both}
-    yield Invariant("different results of those runs of the fuzzer", [len(digests)], "results", at_most=1)
-
-
 def cost_of_a_request(release: Path) -> Iterator[Figure]:
-    """Compare a modeled request with one of the release, which has no queues, and its own design."""
+    """Send a load to `chapter_9.py` on 50 simulated servers. Each version runs its own copy of that file."""
     limits = release / "kvlab" / "stage.py"
-    text = limits.read_text(encoding="utf-8")
-    limits.write_text(text.replace("\nNODES_MAX = 12\n", "\nNODES_MAX = 50\n"), encoding="utf-8")
-    modeled = ROOT / DESIGNS / "chapter_9.py", "arrivals=random patience=300ms", "1ms"
-    plain = release / DESIGNS / "chapter_9.py", ""
-    rounds = [side_by_side(LOADING, release, modeled, plain) for _ in range(ROUNDS)]
-    ratios = [_request_ms(ours) / _request_ms(theirs) for ours, theirs in rounds]
-    yield Ratio("CPU of a request on 50 servers, this code / last release", ratios, at_most=0.7)
-    yield Figure("CPU of a request on 50 servers", [_request_ms(ours) for ours, _ in rounds], "ms")
+    if limits.exists():  # 0.10.0 allows only 12 nodes
+        text = limits.read_text(encoding="utf-8")
+        limits.write_text(text.replace("\nNODES_MAX = 12\n", "\nNODES_MAX = 50\n"), encoding="utf-8")
+
+    def one_round() -> tuple[float, float]:
+        ours, theirs = side_by_side(release, ["-c", LOADING])
+        return _request_ms(ours.output), _request_ms(theirs.output)
+
+    yield from no_slower("CPU of a request on 50 servers", one_round, "ms")
 
 
-def _request_ms(load: Timed) -> float:
+def _request_ms(output: str) -> float:
     """Return the processor time of one request. Raises ClickException unless all were served."""
-    offered, _, served, *_ = load.text.split()  # "5000 offered, 5000 served", or "5000 operations: 5000 ok"
+    took_s, offered, _, served, *_ = output.split()  # "5000 offered, 5000 served" follows the time
     if served != offered:
-        raise click.ClickException(f"expected all requests to be served, but got {load.text}")
-    return 1000 * load.seconds / int(offered)
-
-
-def side_by_side(
-    script: str, release: Path, ours: Sequence[object], theirs: Sequence[object]
-) -> tuple[Timed, Timed]:
-    """Run a script with this kvlab and with the release, each with its arguments.
-
-    Both run at once, on the same core where that's possible. So a busy moment slows down both.
-    """
-    with _start(script, ROOT, ours) as first, _start(script, release, theirs) as second:
-        return _result_of(first), _result_of(second)
-
-
-def _start(script: str, code: Path, arguments: Sequence[object]) -> subprocess.Popen[str]:
-    command = [sys.executable, "-P", "-c", script, *map(str, arguments)]
-    env = os.environ | {"PYTHONPATH": str(code)}
-    process = subprocess.Popen(command, stdout=subprocess.PIPE, text=True, env=env)
-    if sys.platform == "linux":
-        os.sched_setaffinity(process.pid, {min(os.sched_getaffinity(0))})
-    return process
-
-
-def _result_of(process: subprocess.Popen[str]) -> Timed:
-    printed, _ = process.communicate()
-    if process.returncode:
-        raise click.ClickException("a timed script has failed. The error is above")
-    seconds, _, text = printed.partition(" ")
-    return Timed(float(seconds), text)
+        raise click.ClickException(f"expected all requests to be served, but got {output}")
+    return 1000 * float(took_s) / int(offered)

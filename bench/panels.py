@@ -2,22 +2,20 @@
 
 from __future__ import annotations
 
-import tempfile
 import time
 from collections.abc import Iterator
 from contextlib import closing
+from functools import partial
 from pathlib import Path
-from statistics import quantiles
+from statistics import median
 
-import click
-
-from bench.figure import Figure, Ratio, divided
+from bench.figure import Figure, Ratio
 from bench.lab import AT_REST, Terminal
-from bench.simulator import RELEASE, ROOT, unpack_release
+from bench.release import ROOT, no_slower, with_release
 
 LARGE = 200, 50
-KEY_AT_MOST, LOAD_AT_MOST, GROWTH_AT_MOST = 1.5, 1.1, 1.1
-ROUNDS, KEYS = 3, 60
+GROWTH_AT_MOST = 1.1
+KEYS = 60
 LOAD_RATE, WARM_UP_S, LOAD_S = 500, 3, 6
 LOADS = {
     "stage 6": ("6", ()),
@@ -28,26 +26,15 @@ MEMORY_RATE, FILL_S, MEMORY_S = 1000, 30, 30
 
 
 def measure() -> Iterator[Figure]:
-    with tempfile.TemporaryDirectory(prefix="kvlab-release-") as folder:
-        release = Path(folder)
-        if problem := unpack_release(release):
-            click.echo(f"Not measured: the lab, compared with release {RELEASE}. {problem}", err=True)
-            return
-        yield from _keys(release)
-        for name, (stage, lines) in LOADS.items():
-            ours, theirs = zip(
-                *([_share(code, stage, lines) for code in (ROOT, release)] for _ in range(ROUNDS)),
-                strict=True,
-            )
-            yield Figure(f"lab's share of a core in a load, {name}", ours, "")
-            yield Ratio(f"the same / last release, {name}", divided(ours, theirs), at_most=LOAD_AT_MOST)
+    yield from with_release(_against_release)
     yield from _memory()
 
 
-def _keys(release: Path) -> Iterator[Figure]:
-    ours, theirs = zip(*((_key_ms(ROOT), _key_ms(release)) for _ in range(ROUNDS)), strict=True)
-    yield Figure(f"200x50: key to whole picture, p95 of {KEYS}", ours, "ms")
-    yield Ratio("200x50: four panels / last release, p95", divided(ours, theirs), at_most=KEY_AT_MOST)
+def _against_release(release: Path) -> Iterator[Figure]:
+    what = f"200x50: key to four panels, median of {KEYS}"
+    yield from no_slower(what, lambda: (_key_ms(ROOT), _key_ms(release)), "ms")
+    for name, (stage, lines) in LOADS.items():
+        yield from no_slower(f"lab's share of a core, {name}", partial(_shares, release, stage, lines), "")
 
 
 def _key_ms(code: Path) -> float:
@@ -64,7 +51,7 @@ def _key_ms(code: Path) -> float:
             pressed = time.perf_counter()
             lab.press("1")
             took.append(1000 * lab.last_output(pressed))
-    return quantiles(took, n=20)[-1]
+    return median(took)  # the p95 differs between rounds by more than the tolerance
 
 
 def _loaded(code: Path, stage: str, lines: tuple[str, ...], rate: int) -> Terminal:
@@ -74,6 +61,10 @@ def _loaded(code: Path, stage: str, lines: tuple[str, ...], rate: int) -> Termin
         lab.press(f":{line}\r")
         lab.watch(0.3)
     return lab
+
+
+def _shares(release: Path, stage: str, lines: tuple[str, ...]) -> tuple[float, float]:
+    return _share(ROOT, stage, lines), _share(release, stage, lines)
 
 
 def _share(code: Path, stage: str, lines: tuple[str, ...]) -> float:

@@ -10,10 +10,8 @@ import heapq
 import os
 import subprocess
 import sys
-import tempfile
 import time
-import zipfile
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from functools import partial
 from pathlib import Path
 from random import Random
@@ -23,6 +21,7 @@ import click
 
 from bench import bare_replica
 from bench.figure import Figure, Invariant, Ratio, seconds
+from bench.release import ROOT, SLOWER_AT_MOST, with_release
 from kvlab.config import ClusterConfig
 from kvlab.messages import Frame, decode, encode
 from kvlab.world.sim import SimWorld
@@ -32,16 +31,6 @@ CLIENTS = 3
 ROUNDS = 9
 AT_MOST = 12
 """Times the bare program's processor time. It has no clients, timeouts, faults or events."""
-
-ROOT = Path(__file__).resolve().parent.parent
-PARTS = ("kvlab", "chapters", "docs/designs")
-"""What a release needs to run its checks."""
-RELEASE = "6b2333b8"
-"""The commit of the last release."""
-BEFORE_MILESTONES = "04043527"
-"""The commit of 0.9.0. The goals for a reader's waits are fractions of its times, so they stay with it."""
-AT_LEAST = 0.95
-"""Times its runs a second. This guards against a slower release, and leaves room for the machine's noise."""
 
 
 def measure() -> Iterator[Figure]:
@@ -54,34 +43,11 @@ def measure() -> Iterator[Figure]:
     back = [seconds(lambda: list(world.rewinding(SimWorld(world.config), world.steps - 1))) for _ in range(5)]
     what = "making the world of step 20,000 again, to branch there"  # to look back, the lab uses its log
     yield Figure(what, [1000 * run for run in back], "ms")
-    yield from against_release()
+    yield from with_release(against_release)
 
 
-def against_release() -> Iterator[Figure]:
-    with tempfile.TemporaryDirectory(prefix="kvlab-release-") as folder:
-        if problem := unpack_release(Path(folder)):
-            click.echo(f"Not measured: a design's runs, compared with release {RELEASE}. {problem}", err=True)
-        else:
-            yield from _compared(Path(folder))
-
-
-def unpack_release(folder: Path, parts: Sequence[str] = PARTS, commit: str = "") -> str:
-    """Put these parts of the last release, or of a commit, into this folder. Return why not, or ""."""
-    archive = folder / "release.zip"
-    command = ["git", "-C", str(ROOT), "archive", f"--output={archive}", commit or RELEASE, *parts]
-    try:
-        done = subprocess.run(command, capture_output=True, text=True, check=False)
-    except FileNotFoundError:
-        return "Its code comes from git, which isn't installed."
-    if done.returncode:
-        return f"That needs a clone with the whole history, but git says: {done.stderr.strip()}"
-    with zipfile.ZipFile(archive) as files:
-        files.extractall(folder)
-    return ""
-
-
-def _compared(release: Path) -> Iterator[Figure]:
-    """Two processes take turns with each saved plan. So a busy moment slows down both."""
+def against_release(release: Path) -> Iterator[Figure]:
+    """Let two processes take turns with each saved plan. So a busy moment slows down both."""
     plans = sorted(ROOT.glob("bench/plans/*.scenario"))
     ratios, rates, different = [], [], set()
     with _replayer(ROOT) as ours, _replayer(release) as theirs:
@@ -92,10 +58,10 @@ def _compared(release: Path) -> Iterator[Figure]:
                 ours_s, theirs_s = ours_s + one_s, theirs_s + other_s
                 if one != other:
                     different.add(plan)
-            ratios.append(theirs_s / ours_s)
+            ratios.append(ours_s / theirs_s)
             rates.append(3 * len(plans) / ours_s)
     del ratios[0], rates[0]  # the first round compiles the designs
-    yield Ratio("runs of a design a second, this code / last release", ratios, at_least=AT_LEAST)
+    yield Ratio("CPU of a design's run / last release", ratios, at_most=SLOWER_AT_MOST)
     yield Figure("runs of a design a second", rates, "1/s")
     yield Invariant("plans whose history differs from the release's", [len(different)], "plans", at_most=0)
 

@@ -1,6 +1,6 @@
-"""How long a reader waits after Check on the site, compared with 0.9.0, and a page's memory.
+"""How long a reader waits after Check on the site, compared with the last release, and a page's memory.
 
-It has one round, by the clock, and needs quiet cores. Like bench/site.py, it says so if a tool is missing.
+It goes by the clock, and needs quiet cores. Like bench/site.py, it says so if a tool is missing.
 """
 
 from __future__ import annotations
@@ -11,6 +11,7 @@ import subprocess
 import sys
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
+from functools import partial
 from importlib.util import find_spec
 from pathlib import Path
 from statistics import median
@@ -19,13 +20,13 @@ from typing import TYPE_CHECKING, NamedTuple
 import click
 import psutil
 
-from bench.figure import Figure, Invariant, Ratio, divided
+from bench.figure import Figure
 from bench.ports import missing_tools
-from bench.simulator import BEFORE_MILESTONES, ROOT, unpack_release
+from bench.release import RELEASE, ROOT, no_slower, unpack_release
 from bench.site import SITE
 from bench.site_failures import PATIENCE_MS
+from bench.waits import SLOW_FILE, milestone_files
 from kvlab.course.mydb.solutions import solution_text
-from kvlab.course.mydb.task import task
 from kvlab.web.publish.serve import serving
 
 if TYPE_CHECKING:
@@ -34,8 +35,6 @@ if TYPE_CHECKING:
 CHAPTERS = (5, 6, 7, 8, 9)
 WITH_MILESTONES = (6, 7, 8, 9)
 LAST = 9
-SLOW_FILE = Path(__file__).with_name("slow_first_step.txt")
-SLOW_GOAL = 0.05
 BUILD = ("mkdocs build --quiet", "hatchling build -t wheel -d site", "kvlab.web.publish.postprocess site")
 
 IS_IDLE = """() => {
@@ -43,12 +42,11 @@ IS_IDLE = """() => {
     return checker?.engine.isIdle() && (!secondChecker || secondChecker.engine.isIdle());
 }"""
 
-CHECK = """([text, limitSeconds]) => new Promise((resolve) => {
+CHECK = """(text) => new Promise((resolve) => {
     const page = document.querySelector("kv-exercise"), bar = page.querySelector(".kv-verdict-bar");
     page.editor.setValue(text, -1);
     const began = performance.now(), seconds = () => (performance.now() - began) / 1000;
     let own;
-    if (limitSeconds) setTimeout(() => resolve([seconds(), seconds(), "stopped"]), 1000 * limitSeconds);
     page.checkButton.click();
     const watcher = new MutationObserver(() => {
         if (bar.textContent.includes("This chapter's own")) own ??= seconds();
@@ -93,20 +91,18 @@ def measure() -> Iterator[Figure]:
         browser = playwright.chromium.launch(executable_path=shutil.which(chromium))
         sites = Sites(browser, ours, released)
         yield from _memory(sites)
-        yield from _chapters(sites)
-        yield from _slow_file(sites)
+        yield from _against_release(sites)
         browser.close()
 
 
 def site_of_the_release() -> Path | None:
     """Build it once, which takes minutes."""
-    folder = ROOT / "build" / f"release-{BEFORE_MILESTONES}"
+    folder = ROOT / "build" / f"release-{RELEASE}"
     if not (folder / "built").exists():
         if folder.exists():  # from a build that didn't end
             shutil.rmtree(folder)
         folder.mkdir(parents=True)
-        if problem := unpack_release(folder, parts=(), commit=BEFORE_MILESTONES):
-            click.echo(f"Not measured: the waits on the site, compared with 0.9.0. {problem}", err=True)
+        if not unpack_release(folder):
             return None
         link = folder / "docs" / "chapters"  # a zip has no links
         link.unlink()
@@ -119,45 +115,45 @@ def site_of_the_release() -> Path | None:
     return folder / "site"
 
 
-def _chapters(sites: Sites) -> Iterator[Figure]:
-    ours, theirs, wrong = [], [], 0
+def _against_release(sites: Sites) -> Iterator[Figure]:
+    yield from no_slower("site: verdict after a milestone, median", partial(_median_verdict_s, sites))
     for chapter in CHAPTERS:
-        texts = _milestone_files(chapter) if chapter in WITH_MILESTONES else [solution_text(chapter)]
-        new, old = sites.waits(chapter, texts)
-        wrong += len([wait for wait in (new[-1], old[-1]) if wait.outcome != "passed"])
-        whole = [old[-1].verdict_s]
-        yield from _compared(f"site: own milestones of mydb-{chapter} pass", [new[-1].own_s], whole, 0.25)
-        if chapter == LAST:
-            yield from _compared(f"site: a whole pass of mydb-{chapter}", [new[-1].verdict_s], whole, 0.7)
-        if chapter in WITH_MILESTONES:
-            ours += [wait.verdict_s for wait in new]
-            theirs += [wait.verdict_s for wait in old]
-    yield from _compared(f"site: verdict, median of {len(ours)} files", ours, theirs, 0.25)
-    yield Invariant("site: finished files that don't pass", [wrong], "files", at_most=0)
+        what = f"site: own milestones of mydb-{chapter} pass"
+        yield from no_slower(what, partial(_own_milestones_s, sites, chapter))
+    yield from no_slower(f"site: a whole pass of mydb-{LAST}", partial(_whole_pass_s, sites))
+    yield from no_slower(f"site: verdict on a slow file of mydb-{LAST}", partial(_slow_file_s, sites))
 
 
-def _slow_file(sites: Sites) -> Iterator[Figure]:
-    """The release takes many minutes. We stop it once the goal is certain, so the true ratio may be lower."""
-    text = SLOW_FILE.read_text(encoding="utf-8")
-    with _opened(sites.browser, sites.ours, LAST) as page:
-        new = _check(page, text)
-    with _opened(sites.browser, sites.released, LAST) as page:
-        old = _check(page, text, limit_s=new.verdict_s / SLOW_GOAL + 1)
-    what = "site: slow first step" + (" (release stopped early)" if old.outcome == "stopped" else "")
-    yield from _compared(what, [new.verdict_s], [old.verdict_s], SLOW_GOAL)
+def _median_verdict_s(sites: Sites) -> tuple[float, float]:
+    ours, theirs = [], []
+    for chapter in WITH_MILESTONES:
+        new, old = sites.waits(chapter, milestone_files(chapter))
+        ours += [wait.verdict_s for wait in new]
+        theirs += [wait.verdict_s for wait in old]
+    return median(ours), median(theirs)
 
 
-def _milestone_files(chapter: int) -> list[str]:
-    """Return our file after each milestone that changes it. The last one is the finished file."""
-    numbers = range(1, len(task(chapter).milestones) + 1)
-    return [*dict.fromkeys(solution_text(chapter, number) for number in numbers)]
+def _own_milestones_s(sites: Sites, chapter: int) -> tuple[float, float]:
+    new, old = _passes(sites, chapter)
+    return new.own_s, old.own_s
 
 
-def _compared(what: str, ours: Sequence[float], theirs: Sequence[float], goal: float) -> Iterator[Figure]:
-    """The ratio is the median of each file's own ratio."""
-    yield Figure(what, ours, "s")
-    yield Figure(f"{what}, 0.9.0", theirs, "s")
-    yield Ratio(f"{what} / 0.9.0", [median(divided(ours, theirs))], at_most=goal)
+def _whole_pass_s(sites: Sites) -> tuple[float, float]:
+    new, old = _passes(sites, LAST)
+    return new.verdict_s, old.verdict_s
+
+
+def _passes(sites: Sites, chapter: int) -> tuple[Wait, Wait]:
+    """Check our finished file on each site. Raises ClickException unless it passes on both."""
+    [new], [old] = sites.waits(chapter, [solution_text(chapter)])
+    if not new.outcome == old.outcome == "passed":
+        raise click.ClickException(f"mydb-{chapter}: {new.outcome} here, and {old.outcome} in the release")
+    return new, old
+
+
+def _slow_file_s(sites: Sites) -> tuple[float, float]:
+    [new], [old] = sites.waits(LAST, [SLOW_FILE.read_text(encoding="utf-8")])
+    return new.verdict_s, old.verdict_s
 
 
 def _memory(sites: Sites) -> Iterator[Figure]:
@@ -182,9 +178,9 @@ def _opened(browser: Browser, address: str, chapter: int, cores: int = 2) -> Ite
         yield page
 
 
-def _check(page: Page, text: str, limit_s: float | None = None) -> Wait:
+def _check(page: Page, text: str) -> Wait:
     """A reader writes for a while first. So Python has started, and the last trace is done."""
     page.wait_for_function(IS_IDLE, polling=100)
-    wait = Wait(*page.evaluate(CHECK, [text, limit_s]))
+    wait = Wait(*page.evaluate(CHECK, text))
     assert wait.outcome, page.inner_text(".kv-verdict")
     return wait

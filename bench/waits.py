@@ -1,4 +1,4 @@
-"""How long a reader waits in a terminal, by the clock, compared with 0.9.0 and the same file."""
+"""How long a reader waits in a terminal, by the clock, compared with the last release."""
 
 from __future__ import annotations
 
@@ -9,24 +9,21 @@ import select
 import subprocess
 import sys
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from contextlib import closing
+from functools import partial
 from itertools import count
 from pathlib import Path
 from statistics import median
-from tempfile import TemporaryDirectory
 
-import click
-
-from bench.figure import Figure, Ratio, divided
-from bench.simulator import BEFORE_MILESTONES, ROOT, unpack_release
+from bench.figure import Figure
+from bench.release import ROOT, no_slower, with_release
 from bench.verdict import TYPING_S
 from kvlab.course.exercise_interface import mydb
 from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.mydb.task import task
 from tests.mydb.edits import WRONG, edited
 
-ROUNDS = 3
 SILENCE_S = 600
 SLOW_FILE = Path(__file__).with_name("slow_first_step.txt")
 MISTAKES = {8: "hands_back", 9: "repairs_with_few_bytes"}
@@ -34,7 +31,6 @@ MISTAKES = {8: "hands_back", 9: "repairs_with_few_bytes"}
 
 VERDICT = r"\d+ of \d+ (fails|is next)|all \d+ checks pass"
 OWN_PASS = r"chapter's own \d+ milestones pass"
-PASS = r"all \d+ checks pass"
 WHOLE_SCREEN = "q: quit"
 
 _saves = count()
@@ -65,6 +61,10 @@ class Reader:
         (self.folder / of.place / of.piece).write_text(f"{text}\nSAVE = {next(_saves)}\n", encoding="utf-8")
 
 
+Readers = tuple[Reader, Reader]
+"""One with this code, and one with the last release."""
+
+
 class Watch:
     """`kvlab watch` on a terminal."""
 
@@ -78,14 +78,15 @@ class Watch:
         os.close(its)
         self._wait_for(WHOLE_SCREEN)
 
-    def save(self, text: str, first_news: str) -> tuple[float, float]:
-        """Return the seconds until the screen has this news, and until it's complete."""
+    def save(self, text: str, news: str) -> float:
+        """Return the seconds until the screen has this news. Then wait until it's complete."""
         time.sleep(TYPING_S)
         self._output, began = "", time.monotonic()
         self._reader.save(self._chapter, text)
-        first = self._wait_for(f"{first_news}|{WHOLE_SCREEN}")
-        assert re.search(first_news, self._output), self._output
-        return first - began, self._wait_for(WHOLE_SCREEN) - began
+        shown = self._wait_for(f"{news}|{WHOLE_SCREEN}")
+        assert re.search(news, self._output), self._output
+        self._wait_for(WHOLE_SCREEN)
+        return shown - began
 
     def _wait_for(self, pattern: str) -> float:
         while not re.search(pattern, self._output):
@@ -103,64 +104,56 @@ def _kvlab(line: str) -> list[str]:
     return [sys.executable, "-P", "-m", "kvlab", *line.split()]
 
 
+def milestone_files(chapter: int) -> list[str]:
+    """Return our file after each milestone that changes it. The last one is the finished file."""
+    numbers = range(1, len(task(chapter).milestones) + 1)
+    return [*dict.fromkeys(solution_text(chapter, number) for number in numbers)]
+
+
 def measure() -> Iterator[Figure]:
-    with TemporaryDirectory(prefix="kvlab-release-") as name:
-        release = Path(name)
-        if problem := unpack_release(release, parts=(), commit=BEFORE_MILESTONES):
-            click.echo(f"Not measured: the waits, compared with 0.9.0. {problem}", err=True)
-            return
-        subprocess.run(
-            [sys.executable, "-m", "compileall", "-q", release / "kvlab", ROOT / "kvlab"], check=True
-        )
-        now, old = Reader(ROOT, release / "now"), Reader(release, release / "old")
-        yield from _saves_in_watch(now, old)
-        yield from _commands(now, old)
+    return with_release(_against_release)
 
 
-def _compared(what: str, ours: Sequence[float], theirs: Sequence[float], at_most: float) -> Iterator[Figure]:
-    yield Ratio(f"{what} / 0.9.0", divided(ours, theirs), at_most=at_most)
-    yield Figure(what, ours, "s")
-
-
-def _saves_in_watch(now: Reader, old: Reader) -> Iterator[Figure]:
-    verdicts, reports, theirs = [], [], []
+def _against_release(release: Path) -> Iterator[Figure]:
+    readers = Reader(ROOT, release / "now"), Reader(release, release / "old")
+    yield from no_slower("verdict after a milestone, median", partial(_median_verdict_s, readers))
     for chapter in range(5, 10):
-        texts = [solution_text(chapter, done) for done in range(1, len(task(chapter).milestones) + 1)]
-        with closing(Watch(now, chapter)) as watch, closing(Watch(old, chapter)) as old_watch:
-            for text in dict.fromkeys(texts if chapter > 5 else ()):  # some milestones need no new line
-                verdict_s, report_s = watch.save(text, VERDICT)
-                verdicts.append(verdict_s)
-                reports.append(report_s)
-                theirs.append(old_watch.save(text, WHOLE_SCREEN)[0])
-            # The release says nothing about a chapter until all of its checks have passed.
-            own_s, pass_s = watch.save(texts[-1], OWN_PASS)[0], old_watch.save(texts[-1], PASS)[0]
-            yield from _compared(f"own milestones of mydb-{chapter} pass", [own_s], [pass_s], 0.25)
-            if chapter == 9:
-                slow = SLOW_FILE.read_text(encoding="utf-8")
-                slow_s, old_s = watch.save(slow, VERDICT)[0], old_watch.save(slow, VERDICT)[0]
-                yield from _compared("verdict on a slow file of mydb-9", [slow_s], [old_s], 0.05)
-    what = f"{len(verdicts)} files of milestones"
-    yield Ratio(f"verdict, median of {what} / 0.9.0", [median(divided(verdicts, theirs))], at_most=0.25)
-    yield Figure(f"verdict on {what}", verdicts, "s")
-    yield Figure("the same, with its lines", reports, "s")
-    yield Figure("the same, in 0.9.0", theirs, "s")
-
-
-def _commands(now: Reader, old: Reader) -> Iterator[Figure]:
-    def in_turns(line: str, exit_code: int, new_text: str = "") -> tuple[list[float], list[float]]:
-        """A busy moment then slows down both."""
-        times: dict[Reader, list[float]] = {now: [], old: []}
-        for reader in (now, old) * ROUNDS:
-            if new_text:
-                reader.save(9, new_text)
-            times[reader].append(reader.seconds(line, exit_code))
-        return times[now], times[old]
-
-    yield from _compared("a whole pass of mydb-9", *in_turns("check mydb-9", 0, solution_text(9)), 0.6)
+        one_round = partial(_save_s, readers, chapter, solution_text(chapter), OWN_PASS)
+        yield from no_slower(f"own milestones of mydb-{chapter} pass", one_round)
+    slow = SLOW_FILE.read_text(encoding="utf-8")
+    yield from no_slower("verdict on a slow file of mydb-9", partial(_save_s, readers, 9, slow, VERDICT))
+    yield from no_slower("a whole pass of mydb-9", partial(_whole_pass_s, readers))
     for chapter, check in MISTAKES.items():
-        name, wrong = f"mydb-{chapter}", edited(chapter, WRONG[chapter, check][0], now.folder.parent)
-        for reader in (now, old):
+        name, wrong = f"mydb-{chapter}", edited(chapter, WRONG[chapter, check][0], release)
+        for reader in readers:
             reader.save(chapter, wrong.read_text(encoding="utf-8"))
             reader.seconds(f"check {name}", 1)
-        yield from _compared(f"hint {name} after a verdict", *in_turns(f"hint {name}", 0), 0.2)
-        yield from _compared(f"--play of {name} after a verdict", *in_turns(f"check {name} --play", 1), 0.5)
+        for line, exit_code in (f"hint {name}", 0), (f"check {name} --play", 1):
+            yield from no_slower(f"{line} after a verdict", partial(_command_s, readers, line, exit_code))
+
+
+def _median_verdict_s(readers: Readers) -> tuple[float, float]:
+    """Save our file after each milestone of chapters 6 to 9. The two versions take turns."""
+    ours, theirs = [], []
+    for chapter in range(6, 10):
+        with closing(Watch(readers[0], chapter)) as now, closing(Watch(readers[1], chapter)) as old:
+            for text in milestone_files(chapter):
+                ours.append(now.save(text, VERDICT))
+                theirs.append(old.save(text, VERDICT))
+    return median(ours), median(theirs)
+
+
+def _save_s(readers: Readers, chapter: int, text: str, news: str) -> tuple[float, float]:
+    with closing(Watch(readers[0], chapter)) as now, closing(Watch(readers[1], chapter)) as old:
+        return now.save(text, news), old.save(text, news)
+
+
+def _whole_pass_s(readers: Readers) -> tuple[float, float]:
+    for reader in readers:
+        reader.save(9, solution_text(9))
+    return _command_s(readers, "check mydb-9", 0)
+
+
+def _command_s(readers: Readers, line: str, exit_code: int) -> tuple[float, float]:
+    now, old = readers
+    return now.seconds(line, exit_code), old.seconds(line, exit_code)

@@ -1,13 +1,12 @@
 """`make bench` judges only ratios, and only those whose rounds agree."""
 
 import json
-from contextlib import nullcontext
+import re
 
 import pytest
 from click.testing import CliRunner
 
-from bench import simulator
-from bench.__main__ import BENCHMARKS, main
+from bench.__main__ import BENCHMARKS, BY_NAME, DEFAULT, main
 from bench.figure import Figure, Invariant, Ratio, Verdict
 
 
@@ -61,27 +60,22 @@ def test_figures_after_a_miss_are_printed_and_the_run_still_fails(bench):
     assert done.exit_code == 1
 
 
-@pytest.mark.processes
-@pytest.mark.parametrize(("path", "why"), [(None, "a clone with the whole history"), ("", "isn't installed")])
-def test_without_the_release_the_simulator_says_that_it_has_no_ratio(path, why, monkeypatch, capsys):
-    monkeypatch.setattr(simulator, "RELEASE", "no-such-commit")
-    if path is not None:
-        monkeypatch.setenv("PATH", path)
-    assert list(simulator.against_release()) == []
-    assert why in capsys.readouterr().err
-
-
-@pytest.mark.parametrize(("took_s", "verdict"), [(0.9, "ok"), (1.0, "ok"), (1.1, "MISSED")])
-def test_the_simulator_misses_its_goal_if_it_is_slower_than_the_release(took_s, verdict, monkeypatch):
-    monkeypatch.setattr(simulator, "unpack_release", lambda folder: "")
-    monkeypatch.setattr(simulator, "_replayer", nullcontext)
-    monkeypatch.setattr(simulator, "_replay", lambda code, _: (took_s if code == simulator.ROOT else 1.0, ""))
-    ratio, *_ = simulator.against_release()
-    assert ratio.verdict == verdict
-
-
 def test_error_in_one_benchmark_fails_the_command_after_the_others_have_run(monkeypatch):
     monkeypatch.setitem(BENCHMARKS, "write", lambda: 1 / 0)
     monkeypatch.setitem(BENCHMARKS, "resp", lambda: iter([Figure("a request", [3], "ms")]))
     done = CliRunner().invoke(main, ["write", "resp"], catch_exceptions=False)
     assert (done.exit_code, "ZeroDivisionError" in done.stderr, "a request" in done.stdout) == (1, True, True)
+
+
+def test_plain_run_leaves_out_the_long_benchmarks_and_names_them(monkeypatch):
+    for name in BENCHMARKS:
+        monkeypatch.setitem(BENCHMARKS, name, lambda name=name: iter([Figure(name, [1], "s")]))
+    done = CliRunner().invoke(main, [], catch_exceptions=False)
+    assert [line.split()[0] for line in done.stdout.splitlines()] == list(DEFAULT)
+    assert set(BY_NAME) <= set(done.stderr.partition("left out")[2].split())
+    assert done.exit_code == 0
+
+
+@pytest.mark.parametrize("argument", ["--help", "no-such-name"])
+def test_help_and_a_wrong_name_list_all_benchmarks(argument):
+    assert set(BENCHMARKS) <= set(re.findall(r"[\w-]+", CliRunner().invoke(main, [argument]).output))
