@@ -116,6 +116,7 @@ MANY = ", ".join(f'{number} = "seed={number}"' for number in range(37))
 DIAL = DEFENSE[DEFENSE.index("[[defense.dials]]") : DEFENSE.index("[[defense.wishes]]")]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("old", "new", "why"),
     [

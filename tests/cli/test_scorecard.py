@@ -172,6 +172,7 @@ class Picky(kvlab.Node):
 """
 
 
+@pytest.mark.long
 def test_refused_requests_are_neither_fast_nor_capacity(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -104,6 +104,7 @@ def test_group_of_moodle_is_found_by_its_name_and_not_by_its_number(grade):
     assert points("moodle.csv", 4) == {"Participant 32": "16", "Participant 33": "16", "Participant 31": "4"}
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("files", "class_list", "expected"),
     [

@@ -156,6 +156,7 @@ def test_later_piece_under_another_name_is_no_question_because_its_code_says_wha
     assert (done.exit_code, points()) == (0, {"Nora Vale": "16"})
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("name", ["store", "Store.txt", "store (1)", "my_store_final"])
 @pytest.mark.parametrize("day", [1, 2], ids=["next to the starter", "later"])
 def test_piece_that_has_lost_its_ending_is_graded(name, day, grade):

@@ -30,6 +30,7 @@ def test_repair_shows_by_its_code_which_case_it_is_for(gathered):
     assert gathered(["moving-day", "stale-cache"]) == (["stale-cache"], [])
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("typed", ["gift-card", "Gift Card", "gift_card.py", "project gift-card"])
 @pytest.mark.parametrize("other", ["too-big", "zombie"])
 def test_name_of_a_project_answers_which_one_a_file_is_for(gathered, other, typed):

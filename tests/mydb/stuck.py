@@ -15,17 +15,20 @@ def scripted(step):
     ]
 
 
-def first_failure(step, text, folder):
-    """Return the name of the first of them that this text fails, or None."""
+def milestone_results(step, text, folder):
+    """Run this text through them in order, and yield each result. A milestone only runs when it's needed."""
     of = task(step)
     (piece := folder / of.piece).write_text(text, encoding="utf-8")
     runner = PartRunner(of, piece, seed=1)
     for milestone in scripted(step):
         result = runner.run(Part(milestone.check, milestone.name, milestone.rule))
         assert result.outcome is not CheckOutcome.OURS, result.failure.got
-        if not result.passed:
-            return milestone.name
-    return None
+        yield result
+
+
+def first_failure(step, text, folder):
+    """Return the name of the first of them that this text fails, or None."""
+    return next((one.milestone for one in milestone_results(step, text, folder) if not one.passed), None)
 
 
 def replaced(text, edits):

@@ -49,6 +49,7 @@ def test_one_server_is_an_md1_queue(busy):
     assert load.busy["n1"] == pytest.approx(busy, rel=0.03)
 
 
+@pytest.mark.long
 def test_random_arrivals_have_exponential_gaps():
     gaps = [b - a for a, b in pairwise(starts("cluster stage=1\nload 500/s for 2s arrivals=random"))]
     assert mean(gaps) == pytest.approx(2, rel=0.1)
@@ -60,6 +61,7 @@ def test_even_arrivals_below_the_capacity_never_wait():
     assert (load.offered, load.served, load.mean_ms, load.p99_ms, load.busy) == (80, 80, 10, 10, {"n1": 0.8})
 
 
+@pytest.mark.long
 def test_hot_key_gets_its_share():
     keys = Counter(op.key for op in run("cluster stage=1\nload 1000/s for 1s hot=30% keys=1000").history)
     (key, count), (_, next_count) = keys.most_common(2)
