@@ -81,6 +81,7 @@ BY_NAME: dict[str, Benchmark] = {
     "projects": projects.measure,
     "questions": questions.measure,
     "class": a_class.measure,
+    "lab-busy": lab.measure_busy,
     "lab-large": lab.measure_large,
     "design-lab": design_lab.measure,
     "game": game.measure,

@@ -158,7 +158,6 @@ def measure() -> Iterator[Figure]:
     yield from _at_rest(9)
     yield from _moving()
     yield from _loaded()
-    yield from _busy()
     yield from _frames()
 
 
@@ -261,7 +260,7 @@ def _returns(lab: Terminal, sign: str) -> list[float]:
     return took
 
 
-def _busy() -> Iterator[Figure]:
+def measure_busy() -> Iterator[Figure]:
     """Measure the lab while another program writes, and the nodes report 5,000 events per second."""
     with tempfile.TemporaryDirectory() as folder:
         recording = Path(folder) / "writes.kvrec"
