@@ -13,8 +13,8 @@ from collections.abc import Iterator
 from tempfile import TemporaryDirectory
 
 from bench.figure import Figure, Invariant
+from kvlab.course.engine.run_checks import run_checks
 from kvlab.course.projects.project import find
-from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.verdict import Check, CheckOutcome
 from tests.projects.designs import RIGHT, SUBTLE, design
 from tests.projects.grading import graded

@@ -10,11 +10,11 @@ import click
 
 from bench.figure import Figure, Invariant
 from bench.slips import SLIPS, Slip
-from kvlab.course.counterexample_text import counterexample_lines
+from kvlab.course.engine.check_parts import Part
+from kvlab.course.engine.counterexample_text import counterexample_lines
+from kvlab.course.engine.run_checks import PartRunner
 from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.mydb.task import task
-from kvlab.course.projects.check_parts import Part
-from kvlab.course.projects.run_checks import PartRunner
 from tests.real_bugs import WRONG
 from tests.real_bugs.reports import AROUND, COLUMNS, judged, numbers_in
 

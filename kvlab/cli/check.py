@@ -19,10 +19,9 @@ from kvlab.cli.terminal.check_status import showing_progress
 from kvlab.cli.terminal.output import no_piece, not_written, say, show_lines
 from kvlab.course import verdict_json, workspace
 from kvlab.course.exercise_interface import Exercise, ProjectExercise, exercise, scenario_in
-from kvlab.course.milestone_text import shows_task
-from kvlab.course.mydb import checkpoints
-from kvlab.course.mydb.starting_file import earlier_text
-from kvlab.course.progress import current_exercise
+from kvlab.course.mydb.milestone_text import shows_task
+from kvlab.course.progress import checkpoints, current_exercise
+from kvlab.course.progress.starting_file import earlier_text
 from kvlab.course.projects.project import MYDB_STEPS
 from kvlab.course.released_files import checks_named
 from kvlab.course.runner.child_process import check_piece, usable_cores

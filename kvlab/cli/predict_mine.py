@@ -22,8 +22,8 @@ from kvlab.course.mydb.mutation.question import (
     MutantQuestion,
     Wanted,
 )
-from kvlab.course.mydb.starting_file import earlier_text
 from kvlab.course.mydb.task import task_named
+from kvlab.course.progress.starting_file import earlier_text
 from kvlab.course.runner.child_process import GraderProcess, check_piece, usable_cores
 from kvlab.course.runner.question_process import search_in_a_process
 from kvlab.course.runner.result_cache import Caching

@@ -23,10 +23,9 @@ from kvlab.cli.terminal.output import no_piece, say, show_lines
 from kvlab.cli.workspace_commands import show_fitting_hint, show_hint, solution_command
 from kvlab.course.curriculum import PIECE_SECTION, TRACK, Step, Stop, Way, stop_of, stop_of_code
 from kvlab.course.exercise_interface import LETTER, Exercise, ProjectExercise, exercise
-from kvlab.course.milestone_text import current_milestone, shows_task, task_lines
-from kvlab.course.mydb import starting_file
+from kvlab.course.mydb.milestone_text import current_milestone, shows_task, task_lines
 from kvlab.course.mydb.task import Task
-from kvlab.course.progress import current_exercise
+from kvlab.course.progress import current_exercise, starting_file
 from kvlab.course.projects.project import MYDB_STEPS
 from kvlab.course.runner.result_cache import Caching
 from kvlab.course.runner.watcher import LOOK_S, PieceWatcher

@@ -28,10 +28,9 @@ from kvlab.course.exercise_interface import (
     exercise,
     exercises,
 )
-from kvlab.course.milestone_text import task_lines
-from kvlab.course.mydb import checkpoints, starting_file
+from kvlab.course.mydb.milestone_text import task_lines
 from kvlab.course.mydb.task import Milestone, Task
-from kvlab.course.progress import current_exercise, user_state
+from kvlab.course.progress import checkpoints, current_exercise, starting_file, user_state
 from kvlab.course.progress.file import PROGRESS
 from kvlab.course.projects.project import CASES, MYDB_STEPS, OURS, find
 from kvlab.course.projects.starters import copied

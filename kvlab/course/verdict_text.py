@@ -12,12 +12,12 @@ from collections.abc import Iterator, Sequence
 from difflib import SequenceMatcher
 from itertools import takewhile
 
-from kvlab.course import milestone_text
 from kvlab.course.chapters import Part, chapter
-from kvlab.course.counterexample_text import counterexample_lines, in_color, lines_before_the_trace
+from kvlab.course.engine.counterexample_text import counterexample_lines, in_color, lines_before_the_trace
+from kvlab.course.engine.measurement_text import in_words, measurement_lines
+from kvlab.course.engine.status_text import about_hotspot
 from kvlab.course.exercise_interface import UNLESS_TURNED_OFF, Exercise, ProjectExercise, at_most, label
-from kvlab.course.projects.measurement_text import in_words, measurement_lines
-from kvlab.course.projects.status_text import about_hotspot
+from kvlab.course.mydb import milestone_text
 from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, Failure, Key, PieceVerdict
 from kvlab.explain.text import report
 from kvlab.explain.text.rows import COLUMNS

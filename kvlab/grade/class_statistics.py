@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 import msgspec
 
 from kvlab.course.chapters import Chapter
-from kvlab.course.counterexample_text import counterexample_lines
+from kvlab.course.engine.counterexample_text import counterexample_lines
 from kvlab.course.exercise_interface import Exercise
 from kvlab.course.mydb.task import EARLIER, Task
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict

@@ -20,15 +20,15 @@ from typing import Any
 import msgspec
 from msgspec.structs import replace
 
+from kvlab.course.engine import status_text
+from kvlab.course.engine.check_parts import slowest
+from kvlab.course.engine.part_executor import Activity
+from kvlab.course.engine.reuse_results import still_valid
 from kvlab.course.exercise_interface import ProjectExercise, exercise, unchecked
 from kvlab.course.mydb.mutation.question import COUNT, Wanted
 from kvlab.course.mydb.task import Task, task_named
 from kvlab.course.pieces import loader
-from kvlab.course.projects import status_text
-from kvlab.course.projects.check_parts import slowest
-from kvlab.course.runner.part_executor import Activity
 from kvlab.course.runner.project_checker import Grading
-from kvlab.course.runner.reuse_results import still_valid
 from kvlab.course.verdict import Check, CheckOutcome, Checkpoint, Hotspot, PartResults, PieceVerdict
 from kvlab.explain.events.selection import Recording
 from kvlab.explain.pipeline import collecting_recordings

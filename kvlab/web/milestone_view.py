@@ -7,7 +7,7 @@ from typing import Any
 
 import msgspec
 
-from kvlab.course import milestone_text
+from kvlab.course.mydb import milestone_text
 from kvlab.course.verdict import CheckOutcome, PieceVerdict
 
 

@@ -2,12 +2,12 @@
 
 from msgspec.structs import replace
 
+from kvlab.course.engine.fuzz_checks import random_runs
+from kvlab.course.engine.harness import CheckFailed, Visit
+from kvlab.course.engine.run_checks import cluster_of
+from kvlab.course.engine.step_budget import METER
 from kvlab.course.projects.attacks.search_space import attack
-from kvlab.course.projects.fuzz_checks import random_runs
-from kvlab.course.projects.harness import CheckFailed, Visit
 from kvlab.course.projects.project import MOVES, CheckKind
-from kvlab.course.projects.run_checks import cluster_of
-from kvlab.course.projects.step_budget import METER
 
 MORE_GAMES, MORE_SEEDS = 4, 2
 

@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 
 from kvlab.course import workspace_zip
+from kvlab.course.engine.run_checks import run_checks
 from kvlab.course.exercise_interface import exercise, our_cases
 from kvlab.course.progress import current_exercise
-from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.runner.project_checker import Grading
 from kvlab.errors import UserError
 from kvlab.game.level import level_of

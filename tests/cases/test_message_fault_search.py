@@ -6,10 +6,10 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
+from kvlab.course.engine.run_checks import run_checks
+from kvlab.course.engine.step_budget import METER
 from kvlab.course.projects.attacks import search_space
 from kvlab.course.projects.project import find
-from kvlab.course.projects.run_checks import run_checks
-from kvlab.course.projects.step_budget import METER
 from kvlab.errors import UserError
 from kvlab.explain import violation as v
 from tests.cases.fixtures import kvlab

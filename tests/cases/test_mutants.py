@@ -4,8 +4,8 @@ from random import Random
 
 import pytest
 
+from kvlab.course.engine.run_checks import run_checks
 from kvlab.course.exercise_interface import our_cases
-from kvlab.course.projects.run_checks import run_checks
 from tests.cases.long_search import mistake_in
 from tests.cases.mutants import mutants
 from tests.cases.repairs import RIGHT, WRONG, repaired

@@ -5,8 +5,8 @@ from contextlib import closing
 import pytest
 from msgspec.structs import replace
 
+from kvlab.course.engine.run_checks import run_checks
 from kvlab.course.exercise_interface import our_cases
-from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.verdict_text import failure_lines
 from kvlab.game.level import level_of
 from kvlab.game.move_history import Game

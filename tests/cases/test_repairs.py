@@ -3,9 +3,9 @@
 import pytest
 from msgspec.structs import replace
 
+from kvlab.course.engine.run_checks import cluster_of, run_checks
 from kvlab.course.exercise_interface import our_cases
 from kvlab.course.projects.project import find
-from kvlab.course.projects.run_checks import cluster_of, run_checks
 from kvlab.course.verdict import CheckOutcome
 from kvlab.grade.similarity import is_begun, is_small_repair
 from tests.cases.repairs import FAILS_FIRST, RIGHT, WRONG, repaired

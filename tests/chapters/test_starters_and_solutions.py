@@ -15,9 +15,9 @@ from msgspec.structs import replace
 from kvlab.course import call_log
 from kvlab.course.chapters import Chapter
 from kvlab.course.checking import ROWS_DRAWN
-from kvlab.course.pieces import loader
+from kvlab.course.pieces import loader, substitute_solution
 from kvlab.course.released_files import released
-from kvlab.course.runner import substitute_solution, symptom_matching
+from kvlab.course.runner import symptom_matching
 from kvlab.course.runner.child_process import run
 from kvlab.course.runner.debugging import run_here
 from kvlab.course.runner.piece_checker import PieceRun

@@ -8,14 +8,14 @@ from msgspec.structs import replace
 from kvlab.cli.terminal.check_status import status_lines
 from kvlab.cli.watch import Progress
 from kvlab.course.digests import digest
+from kvlab.course.engine import part_executor
+from kvlab.course.engine.check_parts import parts_of
+from kvlab.course.engine.status_text import SHRINKING, TRACING, about_hotspot
+from kvlab.course.engine.worker_pool import by_urgency
 from kvlab.course.exercise_interface import exercise, mydb
 from kvlab.course.mydb.task import EARLIER
-from kvlab.course.projects.check_parts import parts_of
-from kvlab.course.projects.status_text import SHRINKING, TRACING, about_hotspot
-from kvlab.course.runner import part_executor
 from kvlab.course.runner.answer_file import Answer, AnswerReader
 from kvlab.course.runner.project_checker import Grading
-from kvlab.course.runner.worker_pool import by_urgency
 from kvlab.course.verdict import Check, CheckOutcome, Checkpoint, CheckStatus, Hotspot, PartResults
 from kvlab.course.verdict_text import ROWS, verdict_lines
 from tests.course.verdicts import EACH_CHECK
@@ -135,7 +135,7 @@ def test_random_run_has_no_headline_until_it_is_short(tmp_path):
 @pytest.mark.long
 @pytest.mark.parametrize("passes", [True, False])
 def test_verdict_names_the_slow_function(passes, tmp_path, monkeypatch):
-    monkeypatch.setattr("kvlab.course.projects.check_parts.SLOW_STEPS", 10_000)
+    monkeypatch.setattr("kvlab.course.engine.check_parts.SLOW_STEPS", 10_000)
     slow = {"import kvlab": "import kvlab\ndef idle():\n    [x for x in range(5000)]\nidle()"}
     piece = edited(1, slow | ({} if passes else WRONG[1, "evicts_the_least_recently_used"][0]), tmp_path)
     lines = screen(Grading(mydb(1), piece, whole=False).verdict())
@@ -170,7 +170,7 @@ def test_optional_milestone_counts_only_if_it_is_wanted_after_a_pass(is_wanted, 
 
 @pytest.mark.long
 def test_report_is_given_the_text_of_the_last_new_milestone(monkeypatch):
-    monkeypatch.setattr("kvlab.course.projects.run_checks.Earlier", earlier := Mock())
+    monkeypatch.setattr("kvlab.course.engine.run_checks.Earlier", earlier := Mock())
     grading = Grading(mydb(1), mydb(1).project.solution_file, checkpoint=Checkpoint(("first",), "a = 1"))
     grading.run_part(grading.parts[0])
     assert earlier.call_args.kwargs["passing"] == "a = 1"

@@ -14,8 +14,7 @@ from kvlab.course import workspace
 from kvlab.course.chapters import chapter
 from kvlab.course.curriculum import Step, Stop, Track, place
 from kvlab.course.exercise_interface import exercise, mydb
-from kvlab.course.mydb import starting_file
-from kvlab.course.progress import current_exercise
+from kvlab.course.progress import current_exercise, starting_file
 from kvlab.course.progress.edits import EDITS
 from kvlab.course.workspace_zip import unpack
 from kvlab.grade.similarity import is_begun

@@ -7,7 +7,7 @@ from types import ModuleType
 
 import pytest
 
-from kvlab.course.error_hints import likely, returned
+from kvlab.course.pieces.error_hints import likely, returned
 from kvlab.course.pieces.loader import chapters
 from kvlab.course.runner.silent_mistakes import shared, uncalled
 from kvlab.usercode.load_file import execute

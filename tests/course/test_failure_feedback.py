@@ -11,9 +11,9 @@ from msgspec.structs import replace
 from kvlab.cli import main
 from kvlab.course import workspace
 from kvlab.course.chapters import chapter, chapters, read_toml
+from kvlab.course.engine.run_checks import run_checks
 from kvlab.course.exercise_interface import exercise, unchecked
 from kvlab.course.projects.metrics import figures
-from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.runner.choose_hint import NUDGES, hints_for
 from kvlab.course.runner.project_checker import Grading
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict

@@ -5,7 +5,7 @@ import re
 import pytest
 
 from kvlab.course.chapters import chapter, chapters
-from kvlab.course.error_hints import of_another_kind
+from kvlab.course.pieces.error_hints import of_another_kind
 from kvlab.course.pieces.fallbacks import unwritten
 from kvlab.course.runner.piece_checker import PieceRun
 from tests.helpers.pasting import isolated

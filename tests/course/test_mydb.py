@@ -20,8 +20,7 @@ from kvlab.course import workspace
 from kvlab.course.chapters import chapter
 from kvlab.course.curriculum import FINALE, Step, Stop, Track, track_of
 from kvlab.course.exercise_interface import mydb
-from kvlab.course.mydb import starting_file
-from kvlab.course.progress import current_exercise, user_state
+from kvlab.course.progress import current_exercise, starting_file, user_state
 from kvlab.course.progress.file import done_in
 from kvlab.course.workspace_zip import unpack
 from kvlab.errors import UserError

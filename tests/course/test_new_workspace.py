@@ -10,7 +10,7 @@ from kvlab.course import workspace
 from kvlab.course.chapters import chapter, chapters
 from kvlab.course.curriculum import Step, Stop, Track
 from kvlab.course.exercise_interface import exercise, mydb
-from kvlab.course.mydb import starting_file
+from kvlab.course.progress import starting_file
 from kvlab.course.runner.watcher import PieceWatcher
 from kvlab.course.workspace_zip import unpack
 from kvlab.errors import UserError

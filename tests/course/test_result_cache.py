@@ -9,14 +9,14 @@ from msgspec import to_builtins
 from kvlab.cli import main
 from kvlab.course import workspace
 from kvlab.course.digests import digest
+from kvlab.course.engine.part_executor import Executor
+from kvlab.course.engine.reuse_results import still_valid
 from kvlab.course.exercise_interface import exercise, mydb
 from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.progress import user_state
 from kvlab.course.runner import child_process, result_cache
-from kvlab.course.runner.part_executor import Executor
 from kvlab.course.runner.project_checker import Grading
 from kvlab.course.runner.result_cache import Caching, ResultCache
-from kvlab.course.runner.reuse_results import still_valid
 from kvlab.course.verdict import Check, CheckOutcome, Checkpoint, PartResults
 from kvlab.explain.violation import Crash
 from tests.course.verdicts import EACH_CHECK, timeless

@@ -11,9 +11,9 @@ from msgspec.structs import replace
 
 from kvlab.course import workspace
 from kvlab.course.exercise_interface import mydb, unchecked
-from kvlab.course.mydb import starting_file
 from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.pieces import loader
+from kvlab.course.progress import starting_file
 from kvlab.course.runner import child_process, watcher
 from kvlab.course.runner.watcher import PieceWatcher
 from kvlab.course.verdict import Check, CheckOutcome, CheckStatus, Failure

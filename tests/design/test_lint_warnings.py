@@ -2,8 +2,8 @@
 
 import pytest
 
+from kvlab.course.engine.run_checks import run_checks
 from kvlab.course.projects.project import find
-from kvlab.course.projects.run_checks import run_checks
 from kvlab.lab.design import background_fuzz
 from kvlab.web.workbench import Workbench
 

@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
+from kvlab.course.engine.run_checks import run_checks
 from kvlab.course.mydb.task import task
 from kvlab.course.projects.project import CheckKind
-from kvlab.course.projects.run_checks import run_checks
 from kvlab.design.examples import example
 
 CHAPTER_6 = Path(__file__).parent / "right" / "typed_chapter_6.py"

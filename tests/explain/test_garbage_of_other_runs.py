@@ -4,8 +4,8 @@ import gc
 import sys
 
 import kvlab
+from kvlab.course.engine.run_checks import run_checks
 from kvlab.course.mydb.task import task
-from kvlab.course.projects.run_checks import run_checks
 from tests.projects.alone import ALONE
 
 

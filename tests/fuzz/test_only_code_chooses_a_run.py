@@ -4,9 +4,9 @@ from pathlib import Path
 
 import pytest
 
+from kvlab.course.engine.run_checks import run_checks
 from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.mydb.task import task
-from kvlab.course.projects.run_checks import run_checks
 from kvlab.design.disk.write_barrier import may_thaw
 from kvlab.design.loader import declared
 from kvlab.errors import UserError

@@ -2,8 +2,8 @@
 
 import pytest
 
+from kvlab.course.engine.run_checks import run_checks
 from kvlab.course.exercise_interface import exercise
-from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.verdict import CheckOutcome
 from kvlab.design.examples import example
 from kvlab.design.loader import declared

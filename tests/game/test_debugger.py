@@ -4,8 +4,8 @@ import re
 
 import pytest
 
+from kvlab.course.engine.run_checks import run_checks
 from kvlab.course.exercise_interface import exercise
-from kvlab.course.projects.run_checks import run_checks
 from kvlab.debugger.menus import PAGE
 from kvlab.explain.text.client_names import OUR_NAMES
 from kvlab.game.own_code.check_playback import CheckController

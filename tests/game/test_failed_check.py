@@ -5,8 +5,8 @@ from itertools import groupby
 import pytest
 from msgspec.structs import replace
 
+from kvlab.course.engine.run_checks import run_checks
 from kvlab.course.exercise_interface import our_cases
-from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.verdict import Check, CheckOutcome, Failure
 from kvlab.debugger.recorded_run import FOR_THE_DEBUGGER, run_of_scenario
 from kvlab.explain.pipeline import unexplained

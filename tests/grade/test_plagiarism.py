@@ -6,10 +6,10 @@ from unittest.mock import patch
 
 import pytest
 
+from kvlab.course.engine.run_checks import run_checks
 from kvlab.course.exercise_interface import exercise, mydb, solution_file
 from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.mydb.task import task
-from kvlab.course.projects.run_checks import run_checks
 from kvlab.design.examples import example
 from kvlab.grade.output.similarity_report import NAMES_MAX, not_compared
 from kvlab.grade.plagiarism import matches

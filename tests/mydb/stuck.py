@@ -1,9 +1,9 @@
 """Find the milestone at which a file is stuck."""
 
+from kvlab.course.engine.check_parts import Part
+from kvlab.course.engine.run_checks import PartRunner
 from kvlab.course.mydb.task import EARLIER, task
-from kvlab.course.projects.check_parts import Part
 from kvlab.course.projects.project import CheckKind
-from kvlab.course.projects.run_checks import PartRunner
 from kvlab.course.verdict import CheckOutcome
 
 

@@ -2,9 +2,9 @@
 
 import pytest
 
+from kvlab.course.engine.measurement_text import measurement_lines
+from kvlab.course.engine.run_checks import run_checks
 from kvlab.course.exercise_interface import exercise
-from kvlab.course.projects.measurement_text import measurement_lines
-from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.verdict import Check, CheckOutcome, Failure, Measurement, PieceVerdict, RingKey
 from kvlab.course.verdict_text import failure_lines, verdict_lines
 from kvlab.debugger.recorded_run import check_to_play

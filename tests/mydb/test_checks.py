@@ -2,12 +2,12 @@
 
 import pytest
 
+from kvlab.course.engine.measurement_text import measurement_lines
+from kvlab.course.engine.run_checks import run_checks
 from kvlab.course.exercise_interface import mydb
 from kvlab.course.mydb.harness import Run
 from kvlab.course.mydb.task import EARLIER, task
-from kvlab.course.projects.measurement_text import measurement_lines
 from kvlab.course.projects.project import CheckKind
-from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.runner.project_checker import Grading
 from kvlab.course.verdict import CheckOutcome
 from kvlab.explain.violation import Leftovers

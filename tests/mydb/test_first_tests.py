@@ -12,7 +12,7 @@ import pytest
 
 from kvlab.course import workspace
 from kvlab.course.exercise_interface import mydb
-from kvlab.course.mydb import starting_file
+from kvlab.course.progress import starting_file
 from kvlab.course.workspace_zip import unpack
 from kvlab.errors import KvlabError
 from kvlab.grade.load_class import gather

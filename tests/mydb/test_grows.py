@@ -5,14 +5,14 @@ from pathlib import Path
 import pytest
 
 from kvlab.cli.progress.next_step import after_pass, way_lines
-from kvlab.course.counterexample_text import counterexample_lines
 from kvlab.course.curriculum import FINALE, Step, Stop, Track, way
+from kvlab.course.engine.counterexample_text import counterexample_lines
+from kvlab.course.engine.run_checks import run_checks
 from kvlab.course.exercise_interface import exercise, mydb
 from kvlab.course.finale import finale_command
 from kvlab.course.finale.check_groups import passed_groups
-from kvlab.course.mydb import starting_file
+from kvlab.course.progress import starting_file
 from kvlab.course.progress.file import PROGRESS
-from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.verdict import CheckOutcome
 from kvlab.course.workspace import Workspace
 from tests.mydb.edits import edited

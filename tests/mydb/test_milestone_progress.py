@@ -8,10 +8,11 @@ from click.testing import CliRunner
 from msgspec.structs import replace
 
 from kvlab.cli import main
-from kvlab.course import milestone_text, workspace
+from kvlab.course import workspace
 from kvlab.course.exercise_interface import mydb
-from kvlab.course.mydb import checkpoints, starting_file
+from kvlab.course.mydb import milestone_text
 from kvlab.course.mydb.solutions import solution_text
+from kvlab.course.progress import checkpoints, starting_file
 from kvlab.course.runner.project_checker import Grading
 from kvlab.course.verdict import Checkpoint, Measurement
 from kvlab.course.verdict_text import verdict_lines

@@ -3,11 +3,11 @@
 import pytest
 from msgspec.structs import replace
 
-from kvlab.course.counterexample_text import counterexample_lines
+from kvlab.course.engine.check_parts import Part
+from kvlab.course.engine.counterexample_text import counterexample_lines
+from kvlab.course.engine.run_checks import PartRunner, run_checks
 from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.mydb.task import task
-from kvlab.course.projects.check_parts import Part
-from kvlab.course.projects.run_checks import PartRunner, run_checks
 from kvlab.course.verdict import CheckOutcome, PieceVerdict
 from kvlab.course.verdict_text import verdict_lines
 from kvlab.explain import violation as v

@@ -2,9 +2,9 @@
 
 import pytest
 
+from kvlab.course.engine.run_checks import run_checks
 from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.mydb.task import task
-from kvlab.course.projects.run_checks import run_checks
 from tests.helpers.seeds import sample
 from tests.mydb.paper_hints import REPAIRS_ONLY_REPLICAS, TABLE, paper_text
 from tests.mydb.stuck import first_failure, replaced

@@ -4,10 +4,10 @@ import runpy
 
 import pytest
 
+from kvlab.course.engine.check_parts import parts_of
+from kvlab.course.engine.run_checks import PartRunner
 from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.mydb.task import task
-from kvlab.course.projects.check_parts import parts_of
-from kvlab.course.projects.run_checks import PartRunner
 from kvlab.script.parse import parse
 from tests.helpers.seeds import sample
 from tests.mydb.stuck import first_failure, replaced

@@ -9,10 +9,10 @@ import pytest
 from msgspec.structs import replace
 
 import kvlab
+from kvlab.course.engine.run_checks import run_checks
 from kvlab.course.projects import budget_checks, scripted_checks
 from kvlab.course.projects.metrics import figures
 from kvlab.course.projects.project import CheckKind, CheckSpec, Project, find
-from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.verdict import CheckOutcome, Failure
 from kvlab.design.examples import EXAMPLES, example
 from kvlab.errors import UserError

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from kvlab.course.engine.run_checks import TRIALS, run_checks
 from kvlab.course.projects.attacks.schema import Cast
 from kvlab.course.projects.project import (
     CASES,
@@ -18,7 +19,6 @@ from kvlab.course.projects.project import (
     find,
     projects,
 )
-from kvlab.course.projects.run_checks import TRIALS, run_checks
 from kvlab.errors import UserError
 from kvlab.explain.violation import TooSlow
 from tests.projects.designs import design

@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 import kvlab
+from kvlab.course.engine.run_checks import run_checks
 from kvlab.course.projects.project import CheckKind, find, projects
-from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.verdict import CheckOutcome, PieceVerdict
 from kvlab.design.examples import EXAMPLES, example
 from kvlab.usercode.load_file import PieceError

@@ -2,8 +2,8 @@
 
 import pytest
 
+from kvlab.course.engine.run_checks import run_checks
 from kvlab.course.projects.project import find
-from kvlab.course.projects.run_checks import run_checks
 from kvlab.design.examples import example
 from kvlab.errors import UserError
 from tests.dynamo.planted_bugs import MISTAKES

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
+from kvlab.course.engine.run_checks import run_checks
 from kvlab.course.projects.project import find
-from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.verdict import Check, CheckOutcome
 from kvlab.errors import UserError
 from tests.projects.designs import design

@@ -4,9 +4,9 @@ import itertools
 
 import pytest
 
+from kvlab.course.engine import status_text
 from kvlab.course.exercise_interface import exercise
 from kvlab.course.mydb.solutions import solution_text
-from kvlab.course.projects import status_text
 from kvlab.web.publish.check_plan import parts_for_page
 from tests.projects.alone import ALONE
 from tests.web.design_worker import DesignWorker
@@ -60,7 +60,7 @@ def test_new_comment_moves_the_marked_lines_and_runs_no_part(worker, monkeypatch
     before = worker.check("mydb-1", FORGETFUL)
     known = {"results": results | before["explained"], "lastText": FORGETFUL}
     assert worker.ask("reusable", "mydb-1", f"x = 1\n{FORGETFUL}", **known) == {}
-    monkeypatch.setattr("kvlab.course.projects.run_checks.PartRunner.run", lambda *_: 1 / 0)
+    monkeypatch.setattr("kvlab.course.engine.run_checks.PartRunner.run", lambda *_: 1 / 0)
     text = f"# Ask Ben\n{FORGETFUL}"
     after = worker.check("mydb-1", text, results=worker.ask("reusable", "mydb-1", text, **known))
     assert marked(after) == [line + 1 for line in marked(before)] != []
@@ -80,14 +80,14 @@ def test_check_or_trace_that_is_interrupted_has_no_answer_and_leaves_nothing_beh
 
 
 def test_page_hears_how_far_the_fuzzer_is(worker, monkeypatch):
-    monkeypatch.setattr("kvlab.course.runner.part_executor.NEWS_S", 0)
+    monkeypatch.setattr("kvlab.course.engine.part_executor.NEWS_S", 0)
     part = max(parts_for_page(exercise("mydb-3").project), key=lambda part: part["runs"])
     worker.ask("run_part", "mydb-3", solution_text(3), part=part["name"])
     assert 0 < worker.told[-1]["runs"] <= part["runs"]
 
 
 def test_page_hears_why_a_file_is_slow(worker, monkeypatch):
-    monkeypatch.setattr("kvlab.course.projects.check_parts.SLOW_STEPS", 10_000)
+    monkeypatch.setattr("kvlab.course.engine.check_parts.SLOW_STEPS", 10_000)
     text = f"{FORGETFUL}\ndef idle():\n    [x for x in range(50_000)]\nidle()\n"
     verdict = worker.ask("verdict", "mydb-1", text, results=results_of([worker], "mydb-1", text))
     assert verdict["slow"]["said"].startswith("Why it's slow: your `idle` ran")

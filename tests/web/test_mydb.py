@@ -7,9 +7,9 @@ import pytest
 
 from kvlab.course import workspace
 from kvlab.course.exercise_interface import exercise, mydb
-from kvlab.course.mydb import starting_file
 from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.mydb.task import task
+from kvlab.course.progress import starting_file
 from kvlab.web.exercises import Exercises
 from kvlab.web.publish.mydb_tasks import task_for_page
 from tests.mydb.edits import MODULO, edited

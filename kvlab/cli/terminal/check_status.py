@@ -8,10 +8,10 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING
 
+from kvlab.course.engine import status_text
 from kvlab.course.exercise_interface import Exercise, ProjectExercise
-from kvlab.course.milestone_text import task_lines
+from kvlab.course.mydb.milestone_text import task_lines
 from kvlab.course.mydb.task import Task
-from kvlab.course.projects import status_text
 from kvlab.course.runner.child_process import Report, ignore
 from kvlab.course.verdict import CheckStatus, PieceVerdict
 from kvlab.course.verdict_text import Line, colored

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from kvlab.course.engine.run_checks import run_checks
 from kvlab.course.mydb.task import task
 from kvlab.course.projects.project import MYDB_STEPS
-from kvlab.course.projects.run_checks import run_checks
 
 
 def checks_by_group() -> dict[str, list[str]]:

@@ -18,12 +18,12 @@ from typing import NamedTuple, TypeAlias
 from msgspec.structs import replace
 
 from kvlab import stages
+from kvlab.course.engine.harness import CheckFailed, ProjectHarness, Visit, no_answer, too_slow
+from kvlab.course.engine.step_budget import METER
+from kvlab.course.engine.traffic import Message, with_its_cause
 from kvlab.course.mydb.check_thresholds import COPY_MS, NOTICE_S, QUICK_MS
 from kvlab.course.mydb.hint_search import TABLES, HintPlace, has_hint
 from kvlab.course.mydb.task import Task
-from kvlab.course.projects.harness import CheckFailed, ProjectHarness, Visit, no_answer, too_slow
-from kvlab.course.projects.step_budget import METER
-from kvlab.course.projects.traffic import Message, with_its_cause
 from kvlab.course.verdict import CheckOutcome, Measurement
 from kvlab.errors import Outcome, OwnCodeFailed
 from kvlab.explain import violation as v

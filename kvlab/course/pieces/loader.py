@@ -242,7 +242,7 @@ def copies_with(
     """
     from kvlab.course.pieces.adapters.by_stage import in_stage, left_out  # slow to import, and seldom needed
     from kvlab.course.pieces.fallbacks import complete
-    from kvlab.course.runner.substitute_solution import functions, put_in_solution
+    from kvlab.course.pieces.substitute_solution import functions, put_in_solution
 
     puts: dict[str, dict[str, object]] = {}
     for number, path in files.items():

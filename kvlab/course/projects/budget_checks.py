@@ -9,10 +9,10 @@ from itertools import cycle
 from statistics import median
 
 from kvlab.copies import Key
-from kvlab.course.projects.harness import CALM, ProjectHarness, Visit
+from kvlab.course.engine.harness import CALM, ProjectHarness, Visit
+from kvlab.course.engine.traffic import recording, with_its_cause
 from kvlab.course.projects.project import CheckSpec
 from kvlab.course.projects.scripted_checks import read_everywhere, restart_all, stocked
-from kvlab.course.projects.traffic import recording, with_its_cause
 from kvlab.explain import violation as v
 from kvlab.script.commands import Delete, Put, Slow
 from kvlab.script.noderef import NodeName

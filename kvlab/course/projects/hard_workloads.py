@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from itertools import cycle
 
-from kvlab.course.projects.harness import ProjectHarness, Visit
+from kvlab.course.engine.harness import ProjectHarness, Visit
 from kvlab.course.projects.project import FAULTS, CheckKind, CheckSpec
 from kvlab.course.projects.scripted_checks import (
     KEYS,

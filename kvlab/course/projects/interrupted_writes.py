@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from itertools import product
 
-from kvlab.course.projects.harness import Nodes, ProjectHarness, Visit
+from kvlab.course.engine.harness import Nodes, ProjectHarness, Visit
 from kvlab.course.projects.project import CheckSpec
 from kvlab.course.projects.scripted_checks import bring_back, serve
 from kvlab.promises import LINEAR, Fault

@@ -8,10 +8,10 @@ from statistics import mean, median
 
 import msgspec
 
+from kvlab.course.engine.harness import CheckFailed, Visit
+from kvlab.course.engine.run_checks import cluster_of
 from kvlab.course.projects import budget_checks, scripted_checks
-from kvlab.course.projects.harness import CheckFailed, Visit
 from kvlab.course.projects.project import Project
-from kvlab.course.projects.run_checks import cluster_of
 from kvlab.promises import Fault
 from kvlab.usercode.load_file import PieceError
 

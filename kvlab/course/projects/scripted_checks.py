@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from itertools import combinations, cycle, product
 
 from kvlab.copies import Key
-from kvlab.course.projects.harness import AS_WRITTEN, CALM, Nodes, ProjectHarness, Visit
+from kvlab.course.engine.harness import AS_WRITTEN, CALM, Nodes, ProjectHarness, Visit
 from kvlab.course.projects.project import CheckSpec
 from kvlab.course.projects.scenario_variants import varied
 from kvlab.course.projects.teacher_scenario import parsed

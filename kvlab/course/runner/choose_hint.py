@@ -13,7 +13,7 @@ from typing import TypeGuard
 
 from kvlab.course.chapters import Chapter, ExerciseHint, read_toml
 from kvlab.course.exercise_interface import Exercise
-from kvlab.course.milestone_text import current_milestone
+from kvlab.course.mydb.milestone_text import current_milestone
 from kvlab.course.mydb.task import Milestone
 from kvlab.course.verdict import PieceVerdict
 from kvlab.course.verdict_text import in_parts

@@ -16,9 +16,9 @@ from pathlib import Path
 
 import msgspec
 
+from kvlab.course.engine.run_checks import cluster_of, run_checks
 from kvlab.course.exercise_interface import ProjectExercise, exercise
 from kvlab.course.projects.project import Project
-from kvlab.course.projects.run_checks import cluster_of, run_checks
 from kvlab.course.runner.debug_replay import debug_counterexample
 from kvlab.course.runner.node_debugger import NodeDebugger
 from kvlab.course.verdict import PieceVerdict

@@ -19,7 +19,8 @@ from typing import Any
 from kvlab.course import call_log, checking
 from kvlab.course.chapters import Chapter
 from kvlab.course.exercise_interface import Exercise, ProjectExercise
-from kvlab.course.runner import hypothesis_setup, substitute_solution
+from kvlab.course.pieces import substitute_solution
+from kvlab.course.runner import hypothesis_setup
 from kvlab.course.runner.piece_checker import PieceRun
 from kvlab.course.runner.project_checker import Grading
 from kvlab.course.verdict import Check, CheckOutcome, PieceVerdict

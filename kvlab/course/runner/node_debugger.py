@@ -12,7 +12,7 @@ from traceback import walk_stack
 from types import FrameType, TracebackType
 from typing import Any
 
-from kvlab.course.projects.step_budget import METER
+from kvlab.course.engine.step_budget import METER
 from kvlab.explain.recording.execution_log import NO_ERRORS, SUSPENDS
 from kvlab.script.debugger import KEYS, NO_KEYBOARD, Debugger
 from kvlab.text.wrapping import sentences, width

@@ -35,21 +35,15 @@ import msgspec
 from msgspec.structs import replace
 
 from kvlab import errors
-from kvlab.course import call_log, checking, error_hints
+from kvlab.course import call_log, checking, restrictions
 from kvlab.course.call_log import with_call_log
 from kvlab.course.chapters import rule_and_likely
 from kvlab.course.exercise_interface import Exercise, ProjectExercise, exercise, mydb
 from kvlab.course.mydb.mutation.question import FileQuestions, Wanted
-from kvlab.course.pieces import loader
+from kvlab.course.pieces import error_hints, loader, substitute_solution
 from kvlab.course.pieces.loader import Chapter
 from kvlab.course.released_files import is_older
-from kvlab.course.runner import (
-    hypothesis_setup,
-    restrictions,
-    substitute_solution,
-    symptom_matching,
-    unawaited,
-)
+from kvlab.course.runner import hypothesis_setup, symptom_matching, unawaited
 from kvlab.course.runner.answer_file import Answer
 from kvlab.course.runner.failed_function import failed_function_line
 from kvlab.course.runner.silent_mistakes import shared, uncalled
@@ -429,7 +423,7 @@ def _warm_up(chapter: Exercise) -> None:
     if isinstance(chapter, ProjectExercise):
         from kvlab.course.runner.project_checker import Grading
 
-        importlib.import_module("kvlab.course.runner.worker_pool")
+        importlib.import_module("kvlab.course.engine.worker_pool")
         ours = mydb(2)  # its starter fails at once, so this also loads what a trace needs
         Grading(ours, example(AFTER_CHAPTER[1]), whole=False, fenced=False).verdict()
         return

@@ -18,16 +18,16 @@ from pathlib import Path
 
 from msgspec.structs import asdict, replace
 
+from kvlab.course import restrictions
+from kvlab.course.engine.check_parts import Part, parts_of, slowest
+from kvlab.course.engine.part_executor import Activity, Executor
+from kvlab.course.engine.reuse_results import still_valid
+from kvlab.course.engine.run_checks import PartRunner, run_checks
 from kvlab.course.exercise_interface import ProjectExercise, unchecked
 from kvlab.course.mydb.milestones import combined, result_of, with_checkpoint, with_milestones
 from kvlab.course.mydb.task import Task
 from kvlab.course.pieces import loader
-from kvlab.course.projects.check_parts import Part, parts_of, slowest
 from kvlab.course.projects.metrics import figures
-from kvlab.course.projects.run_checks import PartRunner, run_checks
-from kvlab.course.runner import restrictions
-from kvlab.course.runner.part_executor import Activity, Executor
-from kvlab.course.runner.reuse_results import still_valid
 from kvlab.course.runner.tampering import TamperCheck
 from kvlab.course.verdict import Check, CheckOutcome, Checkpoint, CheckStatus, PartResults, PieceVerdict
 from kvlab.text.textfile import pinned, read_text
@@ -121,7 +121,7 @@ class Grading:
     def _executor(self, known: PartResults | None) -> Executor:
         executor = self._here
         if self.cores > 1 and len(self.parts) > 1:
-            from kvlab.course.runner.worker_pool import WorkerPool  # a browser has no processes
+            from kvlab.course.engine.worker_pool import WorkerPool  # a browser has no processes
 
             passed = self.checkpoint.passed if self.checkpoint else ()
             current = next((part.group for part in self.parts if part.group not in passed), "")

@@ -21,11 +21,11 @@ from msgspec.structs import replace
 
 import kvlab
 from kvlab.course.digests import digest
+from kvlab.course.engine.reuse_results import still_valid
 from kvlab.course.exercise_interface import ProjectExercise
 from kvlab.course.mydb.milestones import with_checkpoint
 from kvlab.course.mydb.task import Task
 from kvlab.course.progress import user_state
-from kvlab.course.runner.reuse_results import still_valid
 from kvlab.course.verdict import Check, Checkpoint, PartResults, PieceVerdict
 from kvlab.script.find_demos import chapters_folder
 from kvlab.text.textfile import read_text

@@ -17,9 +17,10 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Self
 
+from kvlab.course.engine.reuse_results import has_same_results, names_a_line
 from kvlab.course.exercise_interface import Exercise
-from kvlab.course.mydb import checkpoints
-from kvlab.course.mydb.starting_file import earlier_text
+from kvlab.course.progress import checkpoints
+from kvlab.course.progress.starting_file import earlier_text
 from kvlab.course.runner.child_process import (
     GraderProcess,
     PieceGone,
@@ -29,7 +30,6 @@ from kvlab.course.runner.child_process import (
     usable_cores,
 )
 from kvlab.course.runner.result_cache import Caching
-from kvlab.course.runner.reuse_results import has_same_results, names_a_line
 from kvlab.course.verdict import CheckStatus, PieceVerdict
 from kvlab.course.workspace import Workspace
 from kvlab.text.textfile import read_text

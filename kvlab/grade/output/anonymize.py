@@ -25,7 +25,17 @@ PART_LETTERS_MIN = 3
 
 _WORD = re.compile(r"[A-Z]+(?![^\W\d_A-Z])|[^\W\d_][^\W\d_A-Z]*|\d{3,}")
 """A word or a long number. AnnLee and ann_lee have two words."""
-_PACKAGES = ("check", "core", "course/mydb", "course/projects", "design", "explain", "services", "stages")
+_PACKAGES = (
+    "check",
+    "core",
+    "course/engine",
+    "course/mydb",
+    "course/projects",
+    "design",
+    "explain",
+    "services",
+    "stages",
+)
 """The parts of kvlab that write a report, or that have the words of a database."""
 _SHORT_FORMS = """
     acks arr cnt ctx cur curr db dst idx info lst msgs num obj pos prev req res resp responses results ret sha

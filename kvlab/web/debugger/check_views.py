@@ -7,7 +7,7 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from kvlab.course.projects.status_text import has_final_headline
+from kvlab.course.engine.status_text import has_final_headline
 from kvlab.course.verdict import Check, CheckOutcome, Failure
 from kvlab.debugger.recorded_run import FOR_THE_BROWSER, Result, can_be_played, run_of_check
 from kvlab.errors import KvlabError

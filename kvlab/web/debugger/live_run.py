@@ -11,11 +11,11 @@ from msgspec.structs import replace
 from kvlab import stages
 from kvlab.config import ClusterConfig, usual_for
 from kvlab.config_check import checked
+from kvlab.course.engine.run_checks import cluster_of
 from kvlab.course.exercise_interface import ProjectExercise, exercise
 from kvlab.course.mydb.contract import contract_for
 from kvlab.course.mydb.task import Task
 from kvlab.course.projects.project import Project
-from kvlab.course.projects.run_checks import cluster_of
 from kvlab.course.verdict import Key
 from kvlab.design.loader import WARNINGS, declared
 from kvlab.errors import Outcome, listed

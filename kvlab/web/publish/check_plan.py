@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Any
 
+from kvlab.course.engine import status_text
+from kvlab.course.engine.check_parts import parts_of
 from kvlab.course.mydb.task import Task
-from kvlab.course.projects import status_text
-from kvlab.course.projects.check_parts import parts_of
 from kvlab.course.projects.project import Project
 from kvlab.course.verdict import CheckOutcome, CheckStatus
 

@@ -10,7 +10,7 @@ from typing import Any
 from markdown_it import MarkdownIt
 
 from kvlab.course.exercise_interface import at_most, cap_rule
-from kvlab.course.milestone_text import OPTIONAL
+from kvlab.course.mydb.milestone_text import OPTIONAL
 from kvlab.course.mydb.task import Milestone, Task
 
 _html: Callable[[str], str] = MarkdownIt("commonmark", {"html": False}).enable("table").render

@@ -4,8 +4,8 @@ import gc
 
 import pytest
 
+from kvlab.course.engine.run_checks import run_checks
 from kvlab.course.exercise_interface import exercise
-from kvlab.course.projects.run_checks import run_checks
 from kvlab.debugger.recorded_run import FOR_THE_DEBUGGER, Result, run_of_scenario
 from kvlab.explain.analysis.anomalies import loop_over_a_set
 from kvlab.explain.analysis.side_effects import SideEffects

@@ -17,9 +17,8 @@ from kvlab.course import workspace
 from kvlab.course.chapters import chapter
 from kvlab.course.curriculum import OWN_DESIGN, Track
 from kvlab.course.exercise_interface import exercise, mydb
-from kvlab.course.mydb import checkpoints
 from kvlab.course.mydb.solutions import solution_text
-from kvlab.course.progress import user_state
+from kvlab.course.progress import checkpoints, user_state
 from kvlab.lab.app import LabApp
 from kvlab.lab.book.base_page import BookPage
 from kvlab.lab.book.blocks import Button, Prose, linked, said

@@ -6,6 +6,9 @@ from functools import partial
 
 from msgspec.structs import replace
 
+from kvlab.course.engine.fuzz_checks import fuzz, seeds_of, with_promises
+from kvlab.course.engine.harness import CheckFailed
+from kvlab.course.engine.step_budget import METER
 from kvlab.course.mydb.checks import (
     cap,
     clocks,
@@ -24,10 +27,7 @@ from kvlab.course.mydb.checks import (
 from kvlab.course.mydb.checks.lifecycle import deletes, disk_replacement, membership
 from kvlab.course.mydb.harness import CheckFunction, Harness
 from kvlab.course.mydb.task import EARLIER, Milestone
-from kvlab.course.projects.fuzz_checks import fuzz, seeds_of, with_promises
-from kvlab.course.projects.harness import CheckFailed
 from kvlab.course.projects.project import CheckKind, CheckSpec
-from kvlab.course.projects.step_budget import METER
 
 MODULES = {
     1: [hashmap],

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from itertools import cycle, product
 
+from kvlab.course.engine.harness import GROCERIES
 from kvlab.course.mydb.check_thresholds import AGREE_S, CARTS_MAX, MISSED_CARTS, OUTAGE_S, SLOWEST_MS
 from kvlab.course.mydb.harness import (
     CART,
@@ -17,7 +18,6 @@ from kvlab.course.mydb.harness import (
     side_condition,
     to_do,
 )
-from kvlab.course.projects.harness import GROCERIES
 from kvlab.course.projects.project import Promise
 from kvlab.explain import violation as v
 

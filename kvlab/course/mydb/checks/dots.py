@@ -7,11 +7,11 @@ from heapq import nlargest
 from itertools import cycle, islice
 from random import Random
 
+from kvlab.course.engine.traffic import Message, recording
 from kvlab.course.mydb.check_thresholds import COPY_MS, CUSTOMERS, FEW_WRITES, GROWTH, MANY_WRITES
 from kvlab.course.mydb.checks.clocks import replace_one_of_two, require_contexts
 from kvlab.course.mydb.harness import CART, HOPS_MS, Harness, Run, Sample, rule_forbids
 from kvlab.course.mydb.sibling_model import NAMES, Customers
-from kvlab.course.projects.traffic import Message, recording
 from kvlab.course.verdict import Measurement
 from kvlab.explain import violation as v
 

@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from kvlab.course.engine.traffic import recording
 from kvlab.course.mydb.check_thresholds import (
     FEW_CARTS,
     FEW_SERVERS,
@@ -18,7 +19,6 @@ from kvlab.course.mydb.check_thresholds import (
     SKEW_S,
 )
 from kvlab.course.mydb.harness import CART, Harness, Run, Sample, rule_forbids, side_condition, to_do
-from kvlab.course.projects.traffic import recording
 from kvlab.course.verdict import Measurement
 from kvlab.errors import Outcome
 from kvlab.explain import violation as v

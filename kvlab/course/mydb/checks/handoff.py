@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from itertools import cycle
 
+from kvlab.course.engine.traffic import recording
 from kvlab.course.mydb.check_thresholds import (
     COPY_MS,
     HANDOFF_S,
@@ -26,7 +27,6 @@ from kvlab.course.mydb.checks.hints import (
 from kvlab.course.mydb.checks.quorum import TURNS, in_turn
 from kvlab.course.mydb.harness import EMPTY, HOPS_MS, Harness, Run, rule_forbids, side_condition
 from kvlab.course.mydb.hint_search import HintPlace
-from kvlab.course.projects.traffic import recording
 from kvlab.explain import violation as v
 
 OTHER_CART = "cart:7"

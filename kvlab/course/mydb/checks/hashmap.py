@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from kvlab.course.engine.harness import GROCERIES
 from kvlab.course.mydb.check_thresholds import CARTS_MAX
 from kvlab.course.mydb.harness import EMPTY, ODD, Harness, Run, rule_forbids, side_condition
 from kvlab.course.projects.budget_checks import on_disk
-from kvlab.course.projects.harness import GROCERIES
 from kvlab.explain import violation as v
 from kvlab.script.noderef import NodeName
 from kvlab.text.script_words import quoted

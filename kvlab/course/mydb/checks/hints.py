@@ -8,10 +8,10 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from functools import partial
 
+from kvlab.course.engine.harness import CheckFailed
 from kvlab.course.mydb.check_thresholds import COPY_MS, HANDOFF_S
 from kvlab.course.mydb.harness import CART, HOPS_MS, Harness, Run, side_condition
 from kvlab.course.mydb.hint_search import HintPlace
-from kvlab.course.projects.harness import CheckFailed
 from kvlab.explain import violation as v
 from kvlab.script.commands import Say
 from kvlab.text.script_words import quoted

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from itertools import permutations
 
+from kvlab.course.engine.harness import CheckFailed
+from kvlab.course.engine.step_budget import METER
 from kvlab.course.mydb.check_thresholds import (
     LARGE_STORE,
     LOST_CARTS,
@@ -14,8 +16,6 @@ from kvlab.course.mydb.check_thresholds import (
 )
 from kvlab.course.mydb.checks.quorum import TURNS, in_turn
 from kvlab.course.mydb.harness import CART, EMPTY, HOPS_MS, Harness, Run, rule_forbids, side_condition
-from kvlab.course.projects.harness import CheckFailed
-from kvlab.course.projects.step_budget import METER
 from kvlab.explain import violation as v
 
 REPAIR_MS = 1000 * REPAIR_S

@@ -8,6 +8,9 @@ from statistics import fmean
 from typing import NamedTuple
 
 from kvlab.core.hashing import hash32
+from kvlab.course.engine.harness import CALM
+from kvlab.course.engine.step_budget import METER
+from kvlab.course.engine.traffic import Message, recording
 from kvlab.course.mydb.check_thresholds import (
     FEW_CARTS,
     GROWTH,
@@ -20,9 +23,6 @@ from kvlab.course.mydb.check_thresholds import (
 from kvlab.course.mydb.checks.merkle import REPAIR_MS, miss, miss_all
 from kvlab.course.mydb.checks.quorum import TURNS
 from kvlab.course.mydb.harness import Harness, Run, Sample, rule_forbids, side_condition
-from kvlab.course.projects.harness import CALM
-from kvlab.course.projects.step_budget import METER
-from kvlab.course.projects.traffic import Message, recording
 from kvlab.course.verdict import Measurement
 from kvlab.explain import violation as v
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from itertools import combinations, cycle
 
+from kvlab.course.engine.harness import GROCERIES
 from kvlab.course.mydb.check_thresholds import SLOW_MS
 from kvlab.course.mydb.checks.ring import (
     change_behind_its_back,
@@ -12,7 +13,6 @@ from kvlab.course.mydb.checks.ring import (
     expect_same_placement,
 )
 from kvlab.course.mydb.harness import CART, EMPTY, Harness, rule_forbids, side_condition
-from kvlab.course.projects.harness import GROCERIES
 from kvlab.explain import violation as v
 
 REPLICAS = 3

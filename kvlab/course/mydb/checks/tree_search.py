@@ -11,10 +11,10 @@ import pickletools
 import re
 from collections.abc import Iterator
 
+from kvlab.course.engine.traffic import recording
 from kvlab.course.mydb.check_thresholds import COPY_MS, SEARCH_ITEMS, SEARCHED_CARTS
 from kvlab.course.mydb.checks.merkle import REPAIR_MS, miss
 from kvlab.course.mydb.harness import LOOK_MS, Harness, Run, Sample, rule_forbids
-from kvlab.course.projects.traffic import recording
 from kvlab.course.verdict import Measurement
 from kvlab.explain import violation as v
 

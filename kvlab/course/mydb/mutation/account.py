@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from pathlib import Path
 
+from kvlab.course import restrictions
 from kvlab.course.mydb.harness import CART
 from kvlab.course.mydb.mutation.mutants import Mutant
-from kvlab.course.runner import restrictions
 from kvlab.explain.no_steps import ANOTHER_WAY, NoSteps
 from kvlab.explain.pipeline import replay_of, story_of_replay
 from kvlab.explain.recording.replay import Replay

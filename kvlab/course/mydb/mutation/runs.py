@@ -14,17 +14,17 @@ from msgspec.structs import replace
 
 from kvlab import stages
 from kvlab.config import ClusterConfig
+from kvlab.course import restrictions
+from kvlab.course.engine.failure_report import cluster_line, joined
+from kvlab.course.engine.harness import CheckFailed, Visit
+from kvlab.course.engine.run_checks import FIRST_WITH_A_RING, FIXED_SEED, cluster_of
+from kvlab.course.engine.step_budget import METER
+from kvlab.course.engine.traffic import recording
 from kvlab.course.mydb.harness import CART, Harness, Run
 from kvlab.course.mydb.mutation.mutants import Mutant
 from kvlab.course.mydb.mutation.situations import Situation
 from kvlab.course.mydb.mutation.story import Ending, Impossible, Story
 from kvlab.course.mydb.task import Task
-from kvlab.course.projects.failure_report import cluster_line, joined
-from kvlab.course.projects.harness import CheckFailed, Visit
-from kvlab.course.projects.run_checks import FIRST_WITH_A_RING, FIXED_SEED, cluster_of
-from kvlab.course.projects.step_budget import METER
-from kvlab.course.projects.traffic import recording
-from kvlab.course.runner import restrictions
 from kvlab.errors import KvlabError
 from kvlab.world.print_capture import without_await_warnings
 

@@ -14,7 +14,7 @@ from collections.abc import Sequence
 from kvlab.check.durability import is_stale, latest_acknowledged
 from kvlab.check.history import Operation, by_key, known_to
 from kvlab.copies import Key
-from kvlab.course.projects.harness import CheckFailed, ProjectHarness, no_answer
+from kvlab.course.engine.harness import CheckFailed, ProjectHarness, no_answer
 from kvlab.errors import Outcome
 from kvlab.explain import violation as v
 from kvlab.fuzz.plan import PATIENCE_MS

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from kvlab.check.durability import stale_reads
+from kvlab.course.engine.harness import ProjectHarness
 from kvlab.course.projects.attacks.final_reads import old_read, read_at_every_server
 from kvlab.course.projects.attacks.message_faults import Arrival, Message, Move, Seen, with_moves
 from kvlab.course.projects.attacks.scenario import Lines
-from kvlab.course.projects.harness import ProjectHarness
 from kvlab.messages import Frame, kind
 from kvlab.promises import LINEAR
 from kvlab.script.commands import Check, Command, Get

@@ -16,14 +16,14 @@ from random import Random
 
 from msgspec.structs import replace
 
+from kvlab.course.engine.harness import CheckFailed, Visit
+from kvlab.course.engine.step_budget import METER
 from kvlab.course.projects.attacks.message_faults import Arrival, Move, Seen, moves_in
 from kvlab.course.projects.attacks.run import play
 from kvlab.course.projects.attacks.scenario import Lines, in_turns
 from kvlab.course.projects.attacks.schema import Cast
 from kvlab.course.projects.attacks.shrink import shortened
-from kvlab.course.projects.harness import CheckFailed, Visit
 from kvlab.course.projects.project import CheckSpec
-from kvlab.course.projects.step_budget import METER
 from kvlab.design.rpc import words
 from kvlab.modelcheck.search import ModelChecker
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Hashable, Sequence
 
 from kvlab.copies import Key
+from kvlab.course.engine.harness import CheckFailed, Visit
+from kvlab.course.engine.step_budget import METER
 from kvlab.course.projects.attacks.scenario import request_of
-from kvlab.course.projects.harness import CheckFailed, Visit
-from kvlab.course.projects.step_budget import METER
 from kvlab.script.commands import Command, Delete, Expect, Get, Put
 from kvlab.script.conditions import GetIs
 

@@ -8,10 +8,10 @@ from functools import partial
 
 from msgspec.structs import replace
 
-from kvlab.course.counterexample_text import lines_before_the_trace
+from kvlab.course.engine import status_text
+from kvlab.course.engine.counterexample_text import lines_before_the_trace
 from kvlab.course.exercise_interface import ProjectExercise
 from kvlab.course.mydb.task import Task
-from kvlab.course.projects import status_text
 from kvlab.course.verdict import Check, Hotspot, PieceVerdict
 from kvlab.course.verdict_text import MEASURED
 from kvlab.course.workspace import Workspace

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import TypeAlias
 
-from kvlab.course.milestone_text import REGRESSED, shows_task
+from kvlab.course.mydb.milestone_text import REGRESSED, shows_task
 from kvlab.course.verdict import Check, PieceVerdict
 from kvlab.debugger.recorded_run import check_to_play
 from kvlab.errors import KvlabError

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from rich.text import Text
 
-from kvlab.course import milestone_text
+from kvlab.course.mydb import milestone_text
 from kvlab.course.mydb.task import Milestone
 from kvlab.course.verdict import PieceVerdict
 from kvlab.lab.book import markdown

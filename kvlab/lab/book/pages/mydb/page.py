@@ -8,14 +8,14 @@ from itertools import count
 
 from msgspec.structs import replace
 
-from kvlab.course import milestone_text
 from kvlab.course.curriculum import Step, Stop, Way
+from kvlab.course.engine import status_text
+from kvlab.course.engine.measurement_text import measurement_lines
 from kvlab.course.exercise_interface import ProjectExercise
-from kvlab.course.mydb import starting_file
+from kvlab.course.mydb import milestone_text
 from kvlab.course.mydb.mutation.question import MutantQuestion, Wanted
 from kvlab.course.mydb.task import Milestone, Task
-from kvlab.course.projects import status_text
-from kvlab.course.projects.measurement_text import measurement_lines
+from kvlab.course.progress import starting_file
 from kvlab.course.projects.project import MYDB
 from kvlab.course.runner.child_process import GraderProcess, check_piece
 from kvlab.course.runner.choose_hint import milestone_to_help_with

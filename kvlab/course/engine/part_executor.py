@@ -7,9 +7,9 @@ from collections.abc import Callable, Sequence
 
 import msgspec
 
-from kvlab.course.projects.check_parts import Part
-from kvlab.course.projects.run_checks import PartRunner
-from kvlab.course.projects.step_budget import METER
+from kvlab.course.engine.check_parts import Part
+from kvlab.course.engine.run_checks import PartRunner
+from kvlab.course.engine.step_budget import METER
 from kvlab.course.verdict import Check, Hotspot
 
 NEWS_S = 0.2

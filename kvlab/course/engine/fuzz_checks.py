@@ -10,9 +10,9 @@ from msgspec.structs import replace
 
 from kvlab import stages
 from kvlab.config import ClusterConfig
-from kvlab.course.projects.harness import CheckFailed, Visit, crashed
+from kvlab.course.engine.harness import CheckFailed, Visit, crashed
+from kvlab.course.engine.step_budget import METER
 from kvlab.course.projects.project import CheckSpec
-from kvlab.course.projects.step_budget import METER
 from kvlab.course.verdict import CheckOutcome
 from kvlab.fuzz.judge import Judged, Kind
 from kvlab.fuzz.pipeline import find_counterexample

@@ -16,8 +16,8 @@ from dataclasses import dataclass
 from multiprocessing.connection import Connection, Pipe, wait
 from typing import NoReturn
 
-from kvlab.course.projects.check_parts import Part
-from kvlab.course.runner.part_executor import Activity, Executor
+from kvlab.course.engine.check_parts import Part
+from kvlab.course.engine.part_executor import Activity, Executor
 from kvlab.course.verdict import Check
 
 

@@ -9,11 +9,11 @@ from msgspec.structs import replace
 
 from kvlab import stages
 from kvlab.config import ClusterConfig
+from kvlab.course.engine.broken_rule import with_its_rule
+from kvlab.course.engine.harness import AS_WRITTEN, CALM, CheckFailed, Visit
+from kvlab.course.engine.step_budget import METER
 from kvlab.course.mydb.task import Task
-from kvlab.course.projects.broken_rule import with_its_rule
-from kvlab.course.projects.harness import AS_WRITTEN, CALM, CheckFailed, Visit
 from kvlab.course.projects.project import CheckSpec
-from kvlab.course.projects.step_budget import METER
 from kvlab.course.verdict import CallLogKind, CheckOutcome, Failure
 from kvlab.design.loader import WARNINGS
 from kvlab.explain import violation as v

@@ -19,18 +19,18 @@ from msgspec.structs import replace
 from kvlab.config import ClusterConfig
 from kvlab.config_check import checked
 from kvlab.course.digests import digest
+from kvlab.course.engine.check_parts import Part, parts_of
+from kvlab.course.engine.failure_report import cluster_line, failure_of, joined, retraced
+from kvlab.course.engine.fuzz_checks import random_runs
+from kvlab.course.engine.harness import CheckFailed, Visit
+from kvlab.course.engine.step_budget import METER, run_counted
 from kvlab.course.mydb.checks import run_milestone
 from kvlab.course.mydb.harness import Harness
 from kvlab.course.mydb.milestones import result_of
 from kvlab.course.mydb.task import Task
 from kvlab.course.projects import budget_checks, hard_workloads, interrupted_writes, scripted_checks
 from kvlab.course.projects.attacks.search_space import attack
-from kvlab.course.projects.check_parts import Part, parts_of
-from kvlab.course.projects.failure_report import cluster_line, failure_of, joined, retraced
-from kvlab.course.projects.fuzz_checks import random_runs
-from kvlab.course.projects.harness import CheckFailed, Visit
 from kvlab.course.projects.project import GROWS, CheckKind, CheckSpec, Project
-from kvlab.course.projects.step_budget import METER, run_counted
 from kvlab.course.verdict import Check, CheckOutcome
 from kvlab.design.loader import of_node
 from kvlab.errors import UserError

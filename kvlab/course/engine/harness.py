@@ -16,8 +16,8 @@ from kvlab.check.convergence import disputed_replicas
 from kvlab.check.history import Verdict
 from kvlab.config import ClusterConfig
 from kvlab.copies import Key
+from kvlab.course.engine.step_budget import METER
 from kvlab.course.projects.project import Project
-from kvlab.course.projects.step_budget import METER
 from kvlab.course.verdict import CheckOutcome
 from kvlab.errors import Outcome, OwnCodeFailed, ValueDiffers
 from kvlab.explain import violation as v

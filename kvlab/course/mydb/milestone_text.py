@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
+from kvlab.course.engine.measurement_text import bar_lines
 from kvlab.course.mydb.task import Milestone, task_named
-from kvlab.course.projects.measurement_text import bar_lines
 from kvlab.course.verdict import Check, CheckOutcome, MilestoneResult, PieceVerdict
 from kvlab.text.wrapping import rewrapped, wrapped
 

@@ -6,8 +6,8 @@ from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace
 
-from kvlab.course.projects.measurement_text import bar_lines, ring_lines
-from kvlab.course.projects.status_text import has_final_headline, while_tracing
+from kvlab.course.engine.measurement_text import bar_lines, ring_lines
+from kvlab.course.engine.status_text import has_final_headline, while_tracing
 from kvlab.course.verdict import Check, Measurement
 from kvlab.explain.counterexample import Counterexample
 from kvlab.explain.text.report import opening_rows, report_rows, timeline_rows

@@ -15,7 +15,7 @@ from pathlib import Path
 
 from kvlab.course.digests import names_code, names_text, same_code, version_of
 from kvlab.course.exercise_interface import Exercise, mydb
-from kvlab.course.mydb import checkpoints
+from kvlab.course.progress import checkpoints
 from kvlab.course.progress.file import FROM
 from kvlab.course.progress.locking import locked
 from kvlab.course.projects.project import MYDB_STEPS

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
+from kvlab.course.engine.harness import CheckFailed
 from kvlab.course.mydb.check_thresholds import NOTICE_S
 from kvlab.course.mydb.task import Task
-from kvlab.course.projects.harness import CheckFailed
 from kvlab.course.projects.project import CheckSpec, Project
 from kvlab.explain import violation as v
 from kvlab.explain.counterexample import Counterexample
