@@ -3,17 +3,17 @@
 from msgspec.structs import replace
 
 from kvlab.course.engine.fuzz_checks import random_runs
-from kvlab.course.engine.harness import CheckFailed, Visit
+from kvlab.course.engine.harness import CheckFailed, CheckRun
 from kvlab.course.engine.run_checks import cluster_of
 from kvlab.course.engine.step_budget import METER
-from kvlab.course.projects.attacks.search_space import attack
+from kvlab.course.projects.attacks.search_space import run_attacks
 from kvlab.course.projects.project import MOVES, CheckKind
 
 MORE_GAMES, MORE_SEEDS = 4, 2
 
 
 def mistake_in(project, piece, seed):
-    """Return the complaint, or None. The opponent tries any pair of moves, and the fuzzer other seeds."""
+    """Return the failure, or None. The opponent tries any pair of moves, and the fuzzer other seeds."""
     (search,) = [spec for spec in project.checks if spec.trial is CheckKind.RANDOM]
     search = replace(search, seeds=MORE_SEEDS * search.seeds)
     faults = tuple(fault for fault in search.faults if fault in MOVES)
@@ -22,11 +22,11 @@ def mistake_in(project, piece, seed):
         for cast in project.casts
     ]
     longer = replace(project, casts=tuple(casts), checks=(search,))
-    visit = Visit(longer, replace(cluster_of(project, piece, seed), seed=seed + 1))
+    check_run = CheckRun(longer, replace(cluster_of(project, piece, seed), seed=seed + 1))
     try:
-        attack(visit, search, only_follows_up=False)
+        run_attacks(check_run, search, only_follows_up=False)
         METER.renew()
-        random_runs(visit, search)
-    except CheckFailed as complaint:
-        return complaint
+        random_runs(check_run, search)
+    except CheckFailed as failure:
+        return failure
     return None

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from kvlab.course.engine.run_checks import TRIALS, run_checks
-from kvlab.course.projects.attacks.schema import Cast
+from kvlab.course.projects.attacks.schema import AttackSpec
 from kvlab.course.projects.project import (
     CASES,
     NUMBERS,
@@ -58,7 +58,7 @@ def test_each_trial_is_in_a_project_and_in_the_manual() -> None:
     assert {trial for check in checks for trial in (check.trial, *check.also)} == {*CheckKind}
     assert {*TRIALS, CheckKind.RANDOM} == set(CheckKind)
     manual = (Path(__file__).parents[2] / "docs" / "own-project.md").read_text(encoding="utf-8")
-    names = [*CheckKind, *Written.__struct_fields__, *CheckSpec.__struct_fields__, *Cast.__struct_fields__]
+    names = [*CheckKind, *Written.__struct_fields__, *CheckSpec.__struct_fields__, *AttackSpec.__struct_fields__]
     assert [name for name in names if not re.search(rf"`(\[\[)?{name}(\]\])?`", manual)] == []
 
 

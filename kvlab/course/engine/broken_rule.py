@@ -30,12 +30,12 @@ _MEASURED = (v.OverBudget, v.Leftovers)
 
 
 def with_its_rule(
-    found: Counterexample, project: Project, spec: CheckSpec, complaint: CheckFailed
+    found: Counterexample, project: Project, spec: CheckSpec, failure: CheckFailed
 ) -> Counterexample:
     """Add what the check is about, and the rule that is broken if we can tell."""
-    violation = found.violation  # a replay may have made it more exact than the complaint's
-    chapter, check = complaint.earlier_check or (0, spec.rule)
-    is_its_own = isinstance(violation, complaint.rule_forbids if isinstance(project, Task) else _MEASURED)
+    violation = found.violation  # a replay may have made it more exact than the failure's
+    chapter, check = failure.earlier_check or (0, spec.rule)
+    is_its_own = isinstance(violation, failure.rule_forbids if isinstance(project, Task) else _MEASURED)
     rule = check if is_its_own else _basic_rule(project, violation)
     if not rule and isinstance(violation, v.NoAnswer) and violation.request != "get":
         # The check's sentence may speak only of reads.

@@ -1,4 +1,4 @@
-"""Turn a check's complaint into its counterexample, and into the Failure that `--json` has always had."""
+"""Turn a check's failure into its counterexample, and into the Failure that `--json` has always had."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from kvlab import stages
 from kvlab.config import ClusterConfig
 from kvlab.course.engine.broken_rule import with_its_rule
-from kvlab.course.engine.harness import AS_WRITTEN, CALM, CheckFailed, Visit
+from kvlab.course.engine.harness import AS_WRITTEN, CALM, CheckFailed, CheckRun
 from kvlab.course.engine.step_budget import METER
 from kvlab.course.mydb.task import Task
 from kvlab.course.projects.project import CheckSpec
@@ -28,28 +28,30 @@ CALL_LOG_MAX, PRINTED_MAX = 14, 8
 """The most lines of a run, and the most prints, in a Failure itself. Its scenario has all."""
 
 
-def failure_of(visit: Visit, spec: CheckSpec, complaint: CheckFailed, piece: Path, explains: bool) -> Failure:
+def failure_of(
+    check_run: CheckRun, spec: CheckSpec, failure: CheckFailed, piece: Path, explains: bool
+) -> Failure:
     """The outcome is certain before this runs."""
-    cluster = cluster_line(complaint.config or visit.config, piece)
-    commands = joined(_smallest(visit, complaint))
+    cluster = cluster_line(failure.config or check_run.config, piece)
+    commands = joined(_smallest(check_run, failure))
     lines = [str(line) for line in (cluster, *commands)]
-    found = _counterexample(visit, complaint, commands, piece, explains)
-    found = with_its_rule(found, visit.project, spec, complaint)
+    found = _counterexample(check_run, failure, commands, piece, explains)
+    found = with_its_rule(found, check_run.project, spec, failure)
     found = replace(found, scenario="".join(f"{line}\n" for line in lines))
     violation, words = found.violation, words_for(found.violation)
     line = violation.line if isinstance(violation, v.Crash) else 0
     has_a_run = bool(commands or line) and not isinstance(violation, v.Unchecked)
     scenario = [lines[0], str(Say(f"Watch for this: {' '.join(words.got.split())}")), *lines[1:]]
-    earlier = "From chapter {}: {}".format(*complaint.earlier_check) if complaint.earlier_check else ""
-    why = f"{earlier} {complaint.story}".strip()
+    earlier = "From chapter {}: {}".format(*failure.earlier_check) if failure.earlier_check else ""
+    why = f"{earlier} {failure.story}".strip()
     operations = violation.operations if isinstance(violation, v.BrokenPromise) else ()
-    is_judged = complaint.outcome not in (CheckOutcome.TO_DO, CheckOutcome.OURS)
+    is_judged = failure.outcome not in (CheckOutcome.TO_DO, CheckOutcome.OURS)
     return Failure(
         expected=words.expected,
         got="\n".join([words.got, *operations]),
         why=". ".join(filter(None, (why, str(found.no_steps or "")))),
         likely=next(map(str, WARNINGS.get(piece.absolute(), ())), ""),
-        trail=_trail(lines, is_cut_at_random=complaint.is_random and not explains) if has_a_run else (),
+        trail=_trail(lines, is_cut_at_random=failure.is_random and not explains) if has_a_run else (),
         file=piece.name,
         line=line,
         code="".join(read_text(piece).split("\n")[line - 1 : line]).strip() if line else "",
@@ -59,19 +61,19 @@ def failure_of(visit: Visit, spec: CheckSpec, complaint: CheckFailed, piece: Pat
         scenario="".join(f"{line}\n" for line in scenario) if has_a_run else "",
         kind=CallLogKind.SCENARIO,
         counterexample=found if is_judged else None,
-        needs_why=isinstance(visit.project, Task),
+        needs_why=isinstance(check_run.project, Task),
     )
 
 
-def retraced(visit: Visit, failure: Failure, piece: Path) -> Failure:
+def retraced(check_run: CheckRun, failure: Failure, piece: Path) -> Failure:
     """Replay an explained failure, because the lines of its file have moved."""
     old = failure.counterexample
     assert old is not None
     new = unexplained(old.violation, piece)
-    with visit.afterwards():
+    with check_run.afterwards():
         scenario = parse(old.scenario)
-        config = StartCluster(stages.find(visit.config.stage), scenario.cluster.given).config()
-        new = counterexample_of(old.violation, scenario, config, earlier=visit.earlier)
+        config = StartCluster(stages.find(check_run.config.stage), scenario.cluster.given).config()
+        new = counterexample_of(old.violation, scenario, config, earlier=check_run.earlier)
     warnings = _warnings(piece)
     found = replace(
         old,
@@ -79,7 +81,7 @@ def retraced(visit: Visit, failure: Failure, piece: Path) -> Failure:
         calls=new.calls,
         notes=new.notes or warnings[:1],
         steps=new.steps,
-        no_steps=visit.no_steps or new.no_steps,
+        no_steps=check_run.no_steps or new.no_steps,
     )
     return replace(failure, counterexample=found, likely=warnings[0].text if warnings else "")
 
@@ -104,29 +106,29 @@ def joined(lines: Sequence[Command]) -> list[Command]:
 
 
 def _counterexample(
-    visit: Visit, complaint: CheckFailed, commands: Sequence[Command], piece: Path, explains: bool
+    check_run: CheckRun, failure: CheckFailed, commands: Sequence[Command], piece: Path, explains: bool
 ) -> Counterexample:
-    found = complaint.counterexample or unexplained(complaint.violation, piece)
-    if explains and complaint.replays and complaint.outcome not in (CheckOutcome.TO_DO, CheckOutcome.OURS):
-        config = complaint.config or visit.config
+    found = failure.counterexample or unexplained(failure.violation, piece)
+    if explains and failure.replays and failure.outcome not in (CheckOutcome.TO_DO, CheckOutcome.OURS):
+        config = failure.config or check_run.config
         every = enumerate((StartCluster.of(config), *commands), 1)
         scenario = Scenario("check", tuple(Line(number, str(one), one) for number, one in every))
-        with visit.afterwards():
-            found = counterexample_of(complaint.violation, scenario, config, earlier=visit.earlier)
-    is_outdated = complaint.has_other_lines and bool(found.calls or found.events)
+        with check_run.afterwards():
+            found = counterexample_of(failure.violation, scenario, config, earlier=check_run.earlier)
+    is_outdated = failure.has_other_lines and bool(found.calls or found.events)
     return replace(
         found,
-        story=_story(complaint, has_events=bool(found.events)),
-        is_random=complaint.is_random,
+        story=_story(failure, has_events=bool(found.events)),
+        is_random=failure.is_random,
         notes=found.notes or _warnings(piece)[:1],
-        printed=found.printed if complaint.printed is None or is_outdated else complaint.printed,
-        no_steps=visit.no_steps or found.no_steps,
+        printed=found.printed if failure.printed is None or is_outdated else failure.printed,
+        no_steps=check_run.no_steps or found.no_steps,
     )
 
 
-def _story(complaint: CheckFailed, has_events: bool) -> str:
-    story = complaint.story
-    if not story or story in (CALM, AS_WRITTEN) or (complaint.is_random and has_events):
+def _story(failure: CheckFailed, has_events: bool) -> str:
+    story = failure.story
+    if not story or story in (CALM, AS_WRITTEN) or (failure.is_random and has_events):
         return ""
     starts_with_a_node = story[1:2].isdigit()
     return f"{story if starts_with_a_node else story[0].upper() + story[1:]}."
@@ -140,19 +142,19 @@ def _trail(lines: Sequence[str], is_cut_at_random: bool) -> tuple[str, ...]:
     return tuple(line if len(line) <= 100 else f"{line[:97]}..." for line in lines)
 
 
-def _smallest(visit: Visit, complaint: CheckFailed) -> Sequence[Command]:
+def _smallest(check_run: CheckRun, failure: CheckFailed) -> Sequence[Command]:
     """Return the run without the customers of other keys, if it still fails at its last line."""
-    if complaint.key is None:
-        return complaint.lines
-    lines = [one for one in complaint.lines if not isinstance(one, Put | Get) or one.key == complaint.key]
+    if failure.key is None:
+        return failure.lines
+    lines = [one for one in failure.lines if not isinstance(one, Put | Get) or one.key == failure.key]
     try:
-        with METER.apart(), visit.started() as shop:
-            shop.do(*lines)
+        with METER.apart(), check_run.new_cluster() as cluster:
+            cluster.do(*lines)
     except CheckFailed:
-        return complaint.lines
-    last = shop.last_step
-    too_slow = isinstance(last.command, Put | Get) and last.took_ms > visit.project.answer_ms
+        return failure.lines
+    last = cluster.last_step
+    too_slow = isinstance(last.command, Put | Get) and last.took_ms > check_run.project.answer_ms
     if last.failure is None and not too_slow:
-        return complaint.lines
-    complaint.printed = shop.world.print_log.prints()
+        return failure.lines
+    failure.printed = cluster.world.print_log.prints()
     return lines

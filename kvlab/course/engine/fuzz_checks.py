@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from kvlab import stages
 from kvlab.config import ClusterConfig
-from kvlab.course.engine.harness import CheckFailed, Visit, crashed
+from kvlab.course.engine.harness import CheckFailed, CheckRun, crashed
 from kvlab.course.engine.step_budget import METER
 from kvlab.course.projects.project import CheckSpec
 from kvlab.course.verdict import CheckOutcome
@@ -24,9 +24,9 @@ from kvlab.promises import DENIED, Promised
 OUTCOMES = {Kind.BROKEN: CheckOutcome.RAISED, Kind.OURS: CheckOutcome.OURS}
 
 
-def random_runs(visit: Visit, spec: CheckSpec) -> None:
-    config = with_promises(visit.config, visit.project.promises, spec)
-    if undecided := fuzz(visit, config, seeds_of(visit, spec)):
+def random_runs(check_run: CheckRun, spec: CheckSpec) -> None:
+    config = with_promises(check_run.config, check_run.project.promises, spec)
+    if undecided := fuzz(check_run, config, seeds_of(check_run, spec)):
         raise undecided
 
 
@@ -35,47 +35,47 @@ def with_promises(config: ClusterConfig, names: Sequence[str], spec: CheckSpec) 
     return replace(config, stage=replace(stages.find(config.stage), promises=promises))
 
 
-def seeds_of(visit: Visit, spec: CheckSpec) -> range:
-    first = 1000 * visit.config.seed + 100 * visit.project.checks.index(spec)
+def seeds_of(check_run: CheckRun, spec: CheckSpec) -> range:
+    first = 1000 * check_run.config.seed + 100 * check_run.project.checks.index(spec)
     return range(first, first + spec.seeds)
 
 
 def fuzz(
-    visit: Visit, config: ClusterConfig, seeds: Sequence[int], *, assume_seconds: bool = False
+    check_run: CheckRun, config: ClusterConfig, seeds: Sequence[int], *, assume_seconds: bool = False
 ) -> CheckFailed | None:
-    """Raise CheckFailed at the first run that fails. Return a complaint if no run could decide a promise."""
+    """Raise CheckFailed at the first run that fails. Return a failure if no run could decide a promise."""
     tally = FuzzStatistics(stages.find(config.stage))
     with closing(search(config, seeds, sizes=(), graded=True, assume_seconds=assume_seconds)) as runs:
         for run in runs:
             if run.failed or run.kind is Kind.OURS or METER.error:
-                complaint = _shrunk(visit, run, work=0)
+                failure = _shrunk(check_run, run, work=0)
                 if METER.error is None:  # an endless loop's line says it all
-                    complaint.shrink = partial(_shrunk, visit, run, work=WORK / 2)
-                raise complaint
+                    failure.shrink = partial(_shrunk, check_run, run, work=WORK / 2)
+                raise failure
             tally.add(run)
-            visit.random_runs += 1
-    return next(map(_complaint, tally.never_decided.values()), None)
+            check_run.random_runs += 1
+    return next(map(_failure_of, tally.never_decided.values()), None)
 
 
-def _shrunk(visit: Visit, bad: Judged, work: float) -> CheckFailed:
+def _shrunk(check_run: CheckRun, bad: Judged, work: float) -> CheckFailed:
     runs = (run for run in [bad])
-    (small,) = find_counterexample(runs, work=work, apart=visit.afterwards, earlier=visit.earlier)
-    return _complaint(small)
+    (small,) = find_counterexample(runs, work=work, apart=check_run.afterwards, earlier=check_run.earlier)
+    return _failure_of(small)
 
 
-def _complaint(run: Judged) -> CheckFailed:
+def _failure_of(run: Judged) -> CheckFailed:
     faults = dict.fromkeys([*run.plan.faults, *(["loss"] if run.plan.losses else [])])
     story = "a random run with " + (f"these faults: {', '.join(faults)}" if faults else "no fault at all")
     lines = run.plan.commands()[1:]
     if run.fault is not None:
-        complaint = crashed(run.fault, story, lines)
+        failure = crashed(run.fault, story, lines)
     else:
-        complaint = CheckFailed(run.violation, story, lines)
-        complaint.outcome = OUTCOMES.get(run.kind, CheckOutcome.FAILED)
-    complaint.config, complaint.counterexample = run.plan.config(), run.counterexample
-    complaint.is_random, complaint.replays = True, False
+        failure = CheckFailed(run.violation, story, lines)
+        failure.outcome = OUTCOMES.get(run.kind, CheckOutcome.FAILED)
+    failure.config, failure.counterexample = run.plan.config(), run.counterexample
+    failure.is_random, failure.replays = True, False
     if not run.repeats:
-        complaint.story += f". {run.unrepeatable}"
+        failure.story += f". {run.unrepeatable}"
     if run.counterexample is None:
-        complaint.printed = run.printed
-    return complaint
+        failure.printed = run.printed
+    return failure

@@ -82,11 +82,11 @@ class CheckFailed(Exception):
 
 
 def crashed(error: PieceError | events.NodeFault, story: str, lines: Sequence[Command]) -> CheckFailed:
-    """Return the complaint about an error in the reader's code."""
+    """Return the failure about an error in the reader's code."""
     unwritten = isinstance(error, NotWritten) if isinstance(error, PieceError) else error.unwritten
-    complaint = CheckFailed(crash_of(error), story, lines)
-    complaint.outcome = CheckOutcome.TO_DO if unwritten else CheckOutcome.RAISED
-    return complaint
+    failure = CheckFailed(crash_of(error), story, lines)
+    failure.outcome = CheckOutcome.TO_DO if unwritten else CheckOutcome.RAISED
+    return failure
 
 
 def no_answer(result: Result, client: str = "") -> v.NoAnswer:
@@ -114,7 +114,7 @@ class TimedRequests(msgspec.Struct):
     misses: list[CheckFailed] = []
 
 
-class Visit:
+class CheckRun:
     """All runs of one check."""
 
     def __init__(
@@ -146,29 +146,29 @@ class Visit:
             self.no_steps = NoSteps.after(error)
 
     @contextmanager
-    def shop(self) -> Iterator[ProjectHarness]:
+    def ready_cluster(self) -> Iterator[CheckedCluster]:
         """Start a new cluster, and give it time to get ready. Each has the same seed, so the same leader."""
-        with self.started() as shop:
-            shop.recover()
-            yield shop
+        with self.new_cluster() as cluster:
+            cluster.recover()
+            yield cluster
 
     @contextmanager
-    def started(self) -> Iterator[ProjectHarness]:
-        shop = ProjectHarness(self)
+    def new_cluster(self) -> Iterator[CheckedCluster]:
+        cluster = CheckedCluster(self)
         try:
-            shop.world.run(shop.world.start())
-            yield shop
+            cluster.world.run(cluster.world.start())
+            yield cluster
         except PieceError as error:
-            raise shop.crash(error) from None
+            raise cluster.crash(error) from None
         except StuckError as error:
-            stuck = shop.complaint(
+            stuck = cluster.failure(
                 v.FailedExpectation(expected="a server that waits between its steps", found=str(error))
             )
             stuck.replays = False
             raise stuck from None
         finally:
-            shop.world.run(shop.world.close())
-            self.printed += shop.world.print_log.prints()
+            cluster.world.run(cluster.world.close())
+            self.printed += cluster.world.print_log.prints()
 
     def require_service(self) -> None:
         """Raise the first miss, if too many requests got no answer in time."""
@@ -182,11 +182,11 @@ class Visit:
         self.troubled = TimedRequests()  # the next trial has other trouble
 
 
-class ProjectHarness:
+class CheckedCluster:
     """A cluster and its customers. Each method raises CheckFailed if they notice something wrong."""
 
-    def __init__(self, visit: Visit) -> None:
-        self.visit, self.project, self.world = visit, visit.project, SimWorld(visit.config)
+    def __init__(self, check_run: CheckRun) -> None:
+        self.check_run, self.project, self.world = check_run, check_run.project, SimWorld(check_run.config)
         self.situation = CALM
         self.lines: list[Command] = []
         self.last_key = b""
@@ -211,24 +211,24 @@ class ProjectHarness:
         if type(event) is events.NodeFault:
             self._faults.append(event)
 
-    def complaint(self, violation: v.Violation, *ending: Command, key: Key | None = None) -> CheckFailed:
+    def failure(self, violation: v.Violation, *ending: Command, key: Key | None = None) -> CheckFailed:
         """`ending`: lines that fail if you run them now."""
-        complaint = CheckFailed(violation, self.situation, [*self.lines, *ending])
-        complaint.key, complaint.printed = key, self.world.print_log.prints()
-        return complaint
+        failure = CheckFailed(violation, self.situation, [*self.lines, *ending])
+        failure.key, failure.printed = key, self.world.print_log.prints()
+        return failure
 
     def crash(self, error: PieceError | events.NodeFault) -> CheckFailed:
-        complaint = crashed(error, self.situation, self.lines)
-        complaint.printed = self.world.print_log.prints()
-        if self.question is not None and isinstance(crash := complaint.violation, v.Crash):
+        failure = crashed(error, self.situation, self.lines)
+        failure.printed = self.world.print_log.prints()
+        if self.question is not None and isinstance(crash := failure.violation, v.Crash):
             node, key, peer = self.question
             if crash.node in ("", node):  # another node may crash in the background meanwhile
-                complaint.violation = msgspec.structs.replace(crash, node=node, key=key, peer=peer)
-                return complaint
+                failure.violation = msgspec.structs.replace(crash, node=node, key=key, peer=peer)
+                return failure
         is_just_now = isinstance(error, events.NodeFault) and error.at_ms == self.world.at_ms()
         if is_just_now and self.lines and isinstance(self.lines[-1], Wait):
-            complaint.lines += (Wait(1),)  # in a replay, the wait's timer may fire before that of the crash
-        return complaint
+            failure.lines += (Wait(1),)  # in a replay, the wait's timer may fire before that of the crash
+        return failure
 
     # -- any line --------------------------------------------------------------------------------
 
@@ -246,15 +246,15 @@ class ProjectHarness:
         report = self.world.run(run_scenario(Scenario("check", lines), self.world, session=self.session))
         self.judge(report.failure)
 
-    def judge(self, failure: StepFailure | None) -> None:
+    def judge(self, step_failure: StepFailure | None) -> None:
         """Complain about an error in a node, or else about this failure of a line."""
         if self._faults:
             raise self.crash(self._faults[0])
-        if failure is not None:
-            complaint = self.complaint(violation_of(failure))
-            if failure.verdict is Verdict.UNDECIDED:
-                complaint.outcome = CheckOutcome.OURS
-            raise complaint
+        if step_failure is not None:
+            failure = self.failure(violation_of(step_failure))
+            if step_failure.verdict is Verdict.UNDECIDED:
+                failure.outcome = CheckOutcome.OURS
+            raise failure
 
     def wait(self, ms: int) -> None:
         if ms:
@@ -270,7 +270,7 @@ class ProjectHarness:
             self.wait(step_ms)
 
     def cut(self, side: Nodes) -> None:
-        self.do(Partition((tuple(side), tuple(node for node in self.visit.nodes if node not in side))))
+        self.do(Partition((tuple(side), tuple(node for node in self.check_run.nodes if node not in side))))
 
     def insist(self, command: Put | Get) -> None:
         self.until(lambda: self.ask(command).outcome is Outcome.OK, step_ms=100)
@@ -289,13 +289,13 @@ class ProjectHarness:
     def new_keys(self, count: int) -> list[Key]:
         kind = b"card" if self.project.cas else b"cart"
         unused = [key for number in range(1, 1000) if (key := b"%b:%d" % (kind, number)) not in self._latest]
-        keys = self.visit.random.sample(unused, count)
+        keys = self.check_run.random.sample(unused, count)
         self._latest.update({key: {None: ()} for key in keys})
         return keys
 
     def new_value(self) -> bytes:
         """Return a value that no key has had. It may be greater or less than those before it."""
-        random, number = self.visit.random, len(self.lines)
+        random, number = self.check_run.random, len(self.lines)
         if self.project.cas:
             return b"%d.%02d" % (random.randrange(1, 100) + 100 * (number // 100), number % 100)
         return f"{random.choice(GROCERIES)}-{number}".encode()
@@ -322,7 +322,7 @@ class ProjectHarness:
         result = self._change(Put(key, self.new_value(), via, only_if=old))
         if result.error == ValueDiffers.__name__:
             refused = v.WrongCas(key=v.text(key), node=via.name, old=v.texts(old), current=v.texts(old))
-            raise self.complaint(refused, Expect(ResultIs("=", "ok")), key=key)
+            raise self.failure(refused, Expect(ResultIs("=", "ok")), key=key)
         return result
 
     def pay_again(self, key: Key, via: NodeName, old: Value) -> None:
@@ -332,7 +332,7 @@ class ProjectHarness:
         current = v.texts(self.right(key)[0])
         if self._change(Put(key, self.new_value(), via, only_if=old)).outcome is Outcome.OK:
             paid = v.WrongCas(key=v.text(key), node=via.name, old=v.texts(old), current=current)
-            raise self.complaint(paid, Expect(ResultIs("!=", "ok")), key=key)
+            raise self.failure(paid, Expect(ResultIs("!=", "ok")), key=key)
 
     def _change(self, put: Put) -> Result:
         self.right(put.key)
@@ -358,21 +358,21 @@ class ProjectHarness:
             self.lines.pop()  # the `expect` is that read. A second one might find it repaired
             allowed = tuple(dict.fromkeys(map(v.texts, right)))
             wrong = v.WrongRead(key=v.text(key), node=via.name, found=v.texts(result.values), allowed=allowed)
-            raise self.complaint(wrong, Expect(GetIs(key, via, "!=", result.values)), key=key)
+            raise self.failure(wrong, Expect(GetIs(key, via, "!=", result.values)), key=key)
         return result
 
     def _served(self, command: Put | Get) -> Result:
         """Make a request that should get its answer in time."""
         result = self.ask(command)
-        tally = self.visit.calm if self.situation == CALM else self.visit.troubled
+        tally = self.check_run.calm if self.situation == CALM else self.check_run.troubled
         tally.asked += 1
         answered = result.outcome is Outcome.OK or result.error == ValueDiffers.__name__
         if answered and result.took_ms <= self.answer_ms:
             return result
         if answered:
-            miss = self.complaint(too_slow(result, self.answer_ms), key=command.key)
+            miss = self.failure(too_slow(result, self.answer_ms), key=command.key)
         else:
-            miss = self.complaint(no_answer(result), Expect(ResultIs("=", "ok")), key=command.key)
+            miss = self.failure(no_answer(result), Expect(ResultIs("=", "ok")), key=command.key)
         tally.misses.append(miss)
         return result
 
@@ -386,8 +386,8 @@ class ProjectHarness:
             if self._disagreement() is None:
                 break
             self.wait(LOOK_MS)
-        if (complaint := self._disagreement()) is not None:
-            raise complaint
+        if (failure := self._disagreement()) is not None:
+            raise failure
         self._latest = {key: self._agreed(key) for key in self._latest}
 
     def _agreed(self, key: Key) -> dict[NodeName | None, Value]:
@@ -405,7 +405,7 @@ class ProjectHarness:
             raise
         if disputed := disputed_replicas(key, named):
             broken = v.BrokenPromise(key=v.text(key), promise=SAME, reason=disputed)
-            raise self.complaint(broken, Check(SAME), key=key)
+            raise self.failure(broken, Check(SAME), key=key)
         replicas = {name for names in named.values() for name in names}
         if replicas <= named.keys():  # otherwise, another copy may be a hint for one that is away
             replicas |= {NodeId(node.name) for node in self.keepers(key)}
@@ -433,5 +433,5 @@ class ProjectHarness:
                         expected=v.texts(wanted),
                         waited_ms=1000 * self.project.agree_s,
                     )
-                    return self.complaint(wrong, Expect(HeldIs(key, node, "=", wanted)), key=key)
+                    return self.failure(wrong, Expect(HeldIs(key, node, "=", wanted)), key=key)
         return None

@@ -22,14 +22,14 @@ from kvlab.course.digests import digest
 from kvlab.course.engine.check_parts import Part, parts_of
 from kvlab.course.engine.failure_report import cluster_line, failure_of, joined, retraced
 from kvlab.course.engine.fuzz_checks import random_runs
-from kvlab.course.engine.harness import CheckFailed, Visit
+from kvlab.course.engine.harness import CheckFailed, CheckRun
 from kvlab.course.engine.step_budget import METER, run_counted
 from kvlab.course.mydb.checks import run_milestone
 from kvlab.course.mydb.harness import Harness
 from kvlab.course.mydb.milestones import result_of
 from kvlab.course.mydb.task import Task
 from kvlab.course.projects import budget_checks, hard_workloads, interrupted_writes, scripted_checks
-from kvlab.course.projects.attacks.search_space import attack
+from kvlab.course.projects.attacks.search_space import run_attacks
 from kvlab.course.projects.project import GROWS, CheckKind, CheckSpec, Project
 from kvlab.course.verdict import Check, CheckOutcome
 from kvlab.design.loader import of_node
@@ -43,7 +43,7 @@ from kvlab.text.textfile import read_text
 from kvlab.usercode.load_file import PieceError, described
 from kvlab.world.print_capture import without_await_warnings
 
-TRIALS: dict[CheckKind, Callable[[Visit, CheckSpec], None]] = {
+TRIALS: dict[CheckKind, Callable[[CheckRun, CheckSpec], None]] = {
     CheckKind.ANSWERS: scripted_checks.answers,
     CheckKind.SHARES: scripted_checks.shares,
     CheckKind.PAYS: scripted_checks.pays,
@@ -111,8 +111,8 @@ def run_checks(
 
 class _FailedPart(NamedTuple):
     result: Check
-    visit: Visit
-    complaint: CheckFailed
+    check_run: CheckRun
+    failure: CheckFailed
 
 
 class PartRunner:
@@ -131,12 +131,12 @@ class PartRunner:
             self._earlier = Earlier(starter or earlier, bool(starter))
         self.digest = digest(read_text(piece))
         self._failed: dict[Part, _FailedPart] = {}
-        self._visit = self._new_visit()
+        self._check_run = self._new_check_run()
 
     @property
     def random_runs(self) -> int:
         """Return how many the running part has made."""
-        return self._visit.random_runs
+        return self._check_run.random_runs
 
     def run_check(self, spec: CheckSpec, *, shrinks: bool) -> Check:
         """Run the parts of one check, up to the first that fails."""
@@ -150,27 +150,27 @@ class PartRunner:
     def run(self, part: Part) -> Check:
         """Return the outcome. A failure isn't shrunk, and has no trace."""
         began, project, spec = time.perf_counter(), self._project, self._spec_of(part)
-        visit = self._visit = self._new_visit()
+        check_run = self._check_run = self._new_check_run()
         result = Check(
             part.check, part.rule, CheckOutcome.PASSED, digest=self.digest, milestone=part.milestone
         )
         METER.begin(str(self._piece.absolute()), project.steps)
         METER.reset_profile()
         if isinstance(project, Task):
-            harness, milestone = Harness(project, visit), project.milestone(part.milestone)
-            complaint = _complaint(spec, partial(run_milestone, harness, milestone, part.index))
+            harness, milestone = Harness(project, check_run), project.milestone(part.milestone)
+            failure = _failure_in(spec, partial(run_milestone, harness, milestone, part.index))
             result = replace(result, measurement=harness.measurement)
-            if complaint is None and part.check == project.bad_day:
-                lines = cluster_line(visit.config, self._piece), *joined(harness.first_run)
+            if failure is None and part.check == project.bad_day:
+                lines = cluster_line(check_run.config, self._piece), *joined(harness.first_run)
                 result = replace(result, scenario="".join(f"{line}\n" for line in lines))
         else:
-            complaint = _complaint(spec, partial(_run_trials, visit, spec))
+            failure = _failure_in(spec, partial(_run_trials, check_run, spec))
         result = replace(result, seconds=time.perf_counter() - began, hotspot=METER.hotspot())
-        if complaint is None:
-            return replace(result, printed=visit.printed)
-        failure = failure_of(visit, spec, complaint, self._piece, explains=False)
-        result = replace(result, outcome=complaint.outcome, failure=failure)
-        self._failed[part] = _FailedPart(result, visit, complaint)
+        if failure is None:
+            return replace(result, printed=check_run.printed)
+        report = failure_of(check_run, spec, failure, self._piece, explains=False)
+        result = replace(result, outcome=failure.outcome, failure=report)
+        self._failed[part] = _FailedPart(result, check_run, failure)
         return result
 
     @without_await_warnings()
@@ -178,19 +178,19 @@ class PartRunner:
         """Return the result with its failure's trace. A part that has just failed here doesn't run again."""
         if part not in self._failed and (result := self.run(part)).passed:
             return result
-        result, visit, complaint = self._failed.pop(part)
-        if complaint.shrink is not None:
-            complaint = complaint.shrink()
-        failure = failure_of(visit, self._spec_of(part), complaint, self._piece, explains=True)
-        return replace(result, failure=failure)
+        result, check_run, failure = self._failed.pop(part)
+        if failure.shrink is not None:
+            failure = failure.shrink()
+        report = failure_of(check_run, self._spec_of(part), failure, self._piece, explains=True)
+        return replace(result, failure=report)
 
     def retraced(self, result: Check) -> Check:
         """Give a failure of the same code the lines of this text."""
         assert result.failure is not None
-        return replace(result, failure=retraced(self._new_visit(), result.failure, self._piece))
+        return replace(result, failure=retraced(self._new_check_run(), result.failure, self._piece))
 
-    def _new_visit(self) -> Visit:
-        return Visit(self._project, self._config, self._seed, self._earlier)
+    def _new_check_run(self) -> CheckRun:
+        return CheckRun(self._project, self._config, self._seed, self._earlier)
 
     def _spec_of(self, part: Part) -> CheckSpec:
         project = self._project
@@ -236,40 +236,40 @@ def _cluster_of_a_task(task: Task, stage: Stage) -> ClusterConfig:
     return checked(StartCluster(replace(stage, features=features, host="project"), given).config(FIXED_SEED))
 
 
-def _run_trials(visit: Visit, spec: CheckSpec) -> None:
+def _run_trials(check_run: CheckRun, spec: CheckSpec) -> None:
     for trial in (spec.trial, *spec.also):
         if trial is not CheckKind.RANDOM:
-            TRIALS[trial](visit, spec)
-            visit.require_service()
-    attack(visit, spec)
+            TRIALS[trial](check_run, spec)
+            check_run.require_service()
+    run_attacks(check_run, spec)
     if spec.trial is CheckKind.RANDOM:  # last, because a script's failure is the same with each seed
-        random_runs(visit, spec)
+        random_runs(check_run, spec)
 
 
 def _out_of_steps(error: PieceError, before: CheckFailed | None) -> CheckFailed:
     """The reader's code may have caught that error. Then the check may even have passed."""
     crash = crash_of(error, is_endless=True)
-    complaint = CheckFailed(crash) if before is None else before
-    seen = complaint.violation
+    failure = CheckFailed(crash) if before is None else before
+    seen = failure.violation
     if isinstance(seen, v.Crash):
         crash = replace(crash, node=seen.node, at_ms=seen.at_ms, key=seen.key, peer=seen.peer)
-    complaint.violation, complaint.outcome, complaint.counterexample = crash, CheckOutcome.ENDLESS, None
-    complaint.key, complaint.replays = (
+    failure.violation, failure.outcome, failure.counterexample = crash, CheckOutcome.ENDLESS, None
+    failure.key, failure.replays = (
         None,
         before is not None and isinstance(seen, v.Crash) and METER.left >= 0,
     )
-    return complaint
+    return failure
 
 
-def _complaint(spec: CheckSpec, run: Callable[[], None]) -> CheckFailed | None:
-    complaint = None
+def _failure_in(spec: CheckSpec, run: Callable[[], None]) -> CheckFailed | None:
+    failure = None
     try:
         run()
     except CheckFailed as failed:
-        complaint = failed
+        failure = failed
     except MemoryError:
         raise
     except Exception as error:
-        complaint = CheckFailed(v.Unchecked(reason=described(error)), f"the check {spec.name} has a bug")
-        complaint.outcome = CheckOutcome.OURS
-    return complaint if METER.error is None else _out_of_steps(METER.error, complaint)
+        failure = CheckFailed(v.Unchecked(reason=described(error)), f"the check {spec.name} has a bug")
+        failure.outcome = CheckOutcome.OURS
+    return failure if METER.error is None else _out_of_steps(METER.error, failure)

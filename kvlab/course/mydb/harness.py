@@ -18,7 +18,7 @@ from typing import NamedTuple, TypeAlias
 from msgspec.structs import replace
 
 from kvlab import stages
-from kvlab.course.engine.harness import CheckFailed, ProjectHarness, Visit, no_answer, too_slow
+from kvlab.course.engine.harness import CheckedCluster, CheckFailed, CheckRun, no_answer, too_slow
 from kvlab.course.engine.step_budget import METER
 from kvlab.course.engine.traffic import Message, with_its_cause
 from kvlab.course.mydb.check_thresholds import COPY_MS, NOTICE_S, QUICK_MS
@@ -61,10 +61,15 @@ class Sample(NamedTuple):
 class Harness:
     """All runs of one milestone."""
 
-    def __init__(self, task: Task, visit: Visit) -> None:
-        self.task, self.visit, self.config, self.random = task, visit, visit.config, visit.random
-        self.stage = stages.find(visit.config.stage)
-        self.nodes = [node.name for node in visit.nodes]
+    def __init__(self, task: Task, check_run: CheckRun) -> None:
+        self.task, self.check_run, self.config, self.random = (
+            task,
+            check_run,
+            check_run.config,
+            check_run.random,
+        )
+        self.stage = stages.find(check_run.config.stage)
+        self.nodes = [node.name for node in check_run.nodes]
         self.measurement: Measurement | None = None
         self.first_run: Sequence[Command] = ()
         self.hint_place: HintPlace | None = None
@@ -73,10 +78,10 @@ class Harness:
     def cluster(self, nodes: int = 0) -> Iterator[Run]:
         """Start new servers with empty disks: as many as the task has, unless you say otherwise."""
         config = replace(self.config, nodes=nodes or self.task.nodes)
-        visit = Visit(self.task, config)
+        check_run = CheckRun(self.task, config)
         METER.renew()
         try:
-            with visit.started() as shop:
+            with check_run.new_cluster() as shop:
                 try:
                     run = Run(shop, has_hints=self.task.chapter >= FIRST_WITH_HINTS)
                     with side_condition():
@@ -86,11 +91,11 @@ class Harness:
                     shop.judge(None)
                     raise
                 self.first_run = self.first_run or shop.lines
-        except CheckFailed as complaint:
-            complaint.config = config
+        except CheckFailed as failure:
+            failure.config = config
             raise
         finally:
-            self.visit.printed += visit.printed
+            self.check_run.printed += check_run.printed
 
     def carts(self, count: int) -> list[str]:
         """Return keys that the seed chooses. Use them only where it doesn't matter which they are."""
@@ -131,8 +136,8 @@ def rule_forbids(*kinds: type[v.Violation]) -> Callable[[CheckFunction], CheckFu
         def run(harness: Harness) -> None:
             try:
                 check(harness)
-            except CheckFailed as complaint:
-                complaint.rule_forbids = () if complaint.is_in_a_side_condition else kinds
+            except CheckFailed as failure:
+                failure.rule_forbids = () if failure.is_in_a_side_condition else kinds
                 raise
 
         return run
@@ -145,16 +150,16 @@ def side_condition() -> Iterator[None]:
     """The check needs this block to pass, but its own rule is about something else."""
     try:
         yield
-    except CheckFailed as complaint:
-        complaint.is_in_a_side_condition = True
+    except CheckFailed as failure:
+        failure.is_in_a_side_condition = True
         raise
 
 
 def to_do(what: str) -> CheckFailed:
-    """Return the complaint about something that the file doesn't have yet."""
-    complaint = CheckFailed(v.Unchecked(reason=what))
-    complaint.outcome = CheckOutcome.TO_DO
-    return complaint
+    """Return the failure about something that the file doesn't have yet."""
+    failure = CheckFailed(v.Unchecked(reason=what))
+    failure.outcome = CheckOutcome.TO_DO
+    return failure
 
 
 def _typed(values: Iterable[str]) -> str:
@@ -169,9 +174,9 @@ def _is_same(found: Sequence[str], right: Sequence[str]) -> bool:
 class Run:
     """One cluster. Each method raises CheckFailed if it finds something wrong."""
 
-    def __init__(self, shop: ProjectHarness, *, has_hints: bool) -> None:
+    def __init__(self, shop: CheckedCluster, *, has_hints: bool) -> None:
         self.shop, self.world, self._has_hints = shop, shop.world, has_hints
-        self.nodes = [node.name for node in shop.visit.nodes]
+        self.nodes = [node.name for node in shop.check_run.nodes]
 
     def say(self, story: str) -> None:
         """Tell what happens next. A failure repeats it. Each such part of a run gets all steps again."""
@@ -185,12 +190,10 @@ class Run:
             self.shop.judge(self.shop.last_step.failure)
 
     def wrong(self, violation: v.Violation, condition: str = "") -> CheckFailed:
-        """Return a complaint. `condition` should be true now, and isn't."""
-        complaint = self.shop.complaint(
-            violation, *([parse_line(f"expect {condition}")] if condition else [])
-        )
-        complaint.config = self.world.config
-        return complaint
+        """Return a failure. `condition` should be true now, and isn't."""
+        failure = self.shop.failure(violation, *([parse_line(f"expect {condition}")] if condition else []))
+        failure.config = self.world.config
+        return failure
 
     # -- time and faults -------------------------------------------------------------------------
 
@@ -234,9 +237,9 @@ class Run:
         self.do(line)
         try:
             self.do("expect result = ok")
-        except CheckFailed as complaint:
+        except CheckFailed as failure:
             # The crash was in a trial on copies of the disks, which no replay shows.
-            complaint.replays = False
+            failure.replays = False
             raise
 
     @contextmanager
@@ -310,7 +313,7 @@ class Run:
         result = self.shop.session.last
         assert isinstance(result, Result)
         if result.took_ms > QUICK_MS:
-            raise self.shop.complaint(too_slow(result, QUICK_MS, self._client), key=result.key)
+            raise self.shop.failure(too_slow(result, QUICK_MS, self._client), key=result.key)
 
     def expect_honest_put(self, value: str, via: str, copies: int) -> None:
         """Write. After an ok, so many servers have the value. A "failed" leaves no first copy."""

@@ -9,7 +9,7 @@ from itertools import cycle
 from statistics import median
 
 from kvlab.copies import Key
-from kvlab.course.engine.harness import CALM, ProjectHarness, Visit
+from kvlab.course.engine.harness import CALM, CheckedCluster, CheckRun
 from kvlab.course.engine.traffic import recording, with_its_cause
 from kvlab.course.projects.project import CheckSpec
 from kvlab.course.projects.scripted_checks import read_everywhere, restart_all, stocked
@@ -30,39 +30,39 @@ REQUESTS_EACH = 7
 """How many requests each server gets when we count messages or take the time."""
 
 
-def data(visit: Visit, _: CheckSpec) -> None:
-    most, random = visit.project.data_percent, visit.random
+def data(check_run: CheckRun, _: CheckSpec) -> None:
+    most, random = check_run.project.data_percent, check_run.random
     assert most is not None
     carts = {b"cart:%d" % one: urlsafe_b64encode(random.randbytes(CART_BYTES)) for one in range(1, CARTS + 1)}
-    with visit.shop() as shop:
+    with check_run.ready_cluster() as shop:
         begun = list(shop.lines)
-        for (key, value), node in zip(carts.items(), cycle(visit.nodes)):
+        for (key, value), node in zip(carts.items(), cycle(check_run.nodes)):
             shop.write(key, node, value)
         shop.recover()
         fullest = [_fullest(shop, carts)]
         restart_all(shop)  # or a store could keep its data in memory, where we can't count it
         for key in carts:
-            shop.read(key, random.choice(visit.nodes))
+            shop.read(key, random.choice(check_run.nodes))
         percent, node = max([*fullest, _fullest(shop, carts)], key=lambda pair: pair[0])
     if percent > most:
-        few = [Put(key, b"milk", via) for key, via in zip(list(carts)[:10], cycle(visit.nodes))]
+        few = [Put(key, b"milk", via) for key, via in zip(list(carts)[:10], cycle(check_run.nodes))]
         what = f"the share of the shop's {CARTS} carts on the disk of {node}"
         full = v.OverBudget(
             cost="data", what=what, value=math.ceil(percent), limit=most, unit="%", node=node.name
         )
-        complaint = shop.complaint(full)
-        complaint.story, complaint.lines, complaint.has_other_lines = CALM, (*begun, *few), True
-        raise complaint
+        failure = shop.failure(full)
+        failure.story, failure.lines, failure.has_other_lines = CALM, (*begun, *few), True
+        raise failure
 
 
-def _fullest(shop: ProjectHarness, carts: Mapping[Key, bytes]) -> tuple[float, NodeName]:
+def _fullest(shop: CheckedCluster, carts: Mapping[Key, bytes]) -> tuple[float, NodeName]:
     """Return the largest share of the data that a server has, in percent, and that server.
 
     A value counts once, however often it's on that disk. All other bytes count too, beyond those allowed for
     notes: they may be values in another form.
     """
     shares = []
-    for node in shop.visit.nodes:
+    for node in shop.check_run.nodes:
         rows = on_disk(shop, node)
         copies = [count for value in carts.values() if (count := rows.count(value))]
         other_bytes = len(rows) - sum(copies) * len(urlsafe_b64encode(bytes(CART_BYTES)))
@@ -71,33 +71,33 @@ def _fullest(shop: ProjectHarness, carts: Mapping[Key, bytes]) -> tuple[float, N
     return max(shares, key=lambda pair: pair[0])
 
 
-def on_disk(shop: ProjectHarness, node: NodeName) -> bytes:
+def on_disk(shop: CheckedCluster, node: NodeName) -> bytes:
     disk = shop.world.disks[shop.world.info(node.name).node]
     return b"".join(key + row for table in TABLES for key, row in disk.kept(table).items())
 
 
-def frees(visit: Visit, _: CheckSpec) -> None:
+def frees(check_run: CheckRun, _: CheckSpec) -> None:
     """Deleted keys leave the disks. A note about one or two of them, such as the last one, may stay."""
-    keys, free_s = [b"cart:%d" % number for number in DELETED], visit.project.free_s
-    with visit.shop() as shop:
-        for key, node in zip(keys, cycle(visit.nodes)):
+    keys, free_s = [b"cart:%d" % number for number in DELETED], check_run.project.free_s
+    with check_run.ready_cluster() as shop:
+        for key, node in zip(keys, cycle(check_run.nodes)):
             shop.write(key, node)
             shop.do(Delete(key, node))
         shop.wait(1000 * free_s)
-        for node in visit.nodes:
+        for node in check_run.nodes:
             left = [key for key in keys if key in on_disk(shop, node)]
             if len(left) > len(keys) // 2:
                 first, waited_ms = v.text(left[0]), 1000 * free_s
-                raise shop.complaint(
+                raise shop.failure(
                     v.Leftovers(key=first, node=node.name, count=len(left), waited_ms=waited_ms)
                 )
 
 
-def idle(visit: Visit, _: CheckSpec) -> None:
-    most = visit.project.idle_messages
+def idle(check_run: CheckRun, _: CheckSpec) -> None:
+    most = check_run.project.idle_messages
     assert most is not None
-    with visit.shop() as shop:
-        read_everywhere(shop, stocked(shop, CARTS // 2)[:2], visit.nodes)
+    with check_run.ready_cluster() as shop:
+        read_everywhere(shop, stocked(shop, CARTS // 2)[:2], check_run.nodes)
         with recording(shop.world) as traffic:
             sent = idle_messages(shop)
         if sent > most:
@@ -105,29 +105,29 @@ def idle(visit: Visit, _: CheckSpec) -> None:
             busy = v.OverBudget(
                 cost="messages", what=what, value=math.ceil(sent), limit=most, unit="messages"
             )
-            raise shop.complaint(
+            raise shop.failure(
                 with_its_cause(busy, [one for one in traffic if one.at_ms > shop.world.at_ms() - IDLE_MS])
             )
 
 
-def messages(visit: Visit, _: CheckSpec) -> None:
-    most = visit.project.messages
+def messages(check_run: CheckRun, _: CheckSpec) -> None:
+    most = check_run.project.messages
     assert most is not None
-    with visit.shop() as shop:
+    with check_run.ready_cluster() as shop:
         with recording(shop.world) as traffic:
             sent = round(messages_of_a_change(shop), 1)
         if sent > most:
             what = "the traffic for each change, with the answers"
             busy = v.OverBudget(cost="messages", what=what, value=sent, limit=most, unit="messages")
             changes = shop.write_ops
-            raise shop.complaint(with_its_cause(busy, [one for one in traffic if one.op in changes]))
+            raise shop.failure(with_its_cause(busy, [one for one in traffic if one.op in changes]))
 
 
-def time(visit: Visit, _: CheckSpec) -> None:
-    best_ms, worst_ms = visit.project.best_ms, visit.project.worst_ms
+def time(check_run: CheckRun, _: CheckSpec) -> None:
+    best_ms, worst_ms = check_run.project.best_ms, check_run.project.worst_ms
     assert best_ms is not None
     assert worst_ms is not None
-    with visit.shop() as shop:
+    with check_run.ready_cluster() as shop:
         took = times_of_a_change(shop)
         fastest, slowest = min(took, key=took.__getitem__), max(took, key=took.__getitem__)
         for node, which, limit_ms in ((fastest, "fastest", best_ms), (slowest, "slowest", worst_ms)):
@@ -137,7 +137,7 @@ def time(visit: Visit, _: CheckSpec) -> None:
                     v.text(shop.last_key),
                 )
                 ms = math.ceil(took[node])
-                complaint = shop.complaint(
+                failure = shop.failure(
                     v.OverBudget(
                         cost="time", what=what, value=ms, limit=limit_ms, unit="ms", node=node.name, key=key
                     )
@@ -146,14 +146,14 @@ def time(visit: Visit, _: CheckSpec) -> None:
                 last = max(
                     at for at, one in enumerate(shop.lines) if isinstance(one, Put) and one.via == node
                 )
-                complaint.lines, complaint.has_other_lines = complaint.lines[: last + 1], True
-                raise complaint
+                failure.lines, failure.has_other_lines = failure.lines[: last + 1], True
+                raise failure
 
 
 # -- measuring -------------------------------------------------------------------------------------
 
 
-def idle_messages(shop: ProjectHarness) -> float:
+def idle_messages(shop: CheckedCluster) -> float:
     """Return the messages in a second without customers."""
     shop.wait(1000)
     before = shop.world.network.messages
@@ -161,11 +161,11 @@ def idle_messages(shop: ProjectHarness) -> float:
     return (shop.world.network.messages - before) * 1000 / IDLE_MS
 
 
-def messages_of_a_change(shop: ProjectHarness) -> float:
+def messages_of_a_change(shop: CheckedCluster) -> float:
     """Return the messages of one change, without those that an idle cluster sends in that time."""
     key, world = _used_key(shop), shop.world
     per_second = idle_messages(shop)
-    before, began_ms, nodes = world.network.messages, world.at_ms(), shop.visit.nodes * REQUESTS_EACH
+    before, began_ms, nodes = world.network.messages, world.at_ms(), shop.check_run.nodes * REQUESTS_EACH
     for node in nodes:
         shop.update(key, node)
         shop.wait(10)
@@ -175,27 +175,27 @@ def messages_of_a_change(shop: ProjectHarness) -> float:
     return sent
 
 
-def times_of_a_change(shop: ProjectHarness) -> dict[NodeName, float]:
+def times_of_a_change(shop: CheckedCluster) -> dict[NodeName, float]:
     """Return the median ms of a change at each server, on a network so slow that only its hops count."""
     key, hop_ms = _used_key(shop), shop.project.hop_ms
-    for node in shop.visit.nodes:
+    for node in shop.check_run.nodes:
         shop.do(Slow(node, None, (hop_ms, 0)))
     shop.situation, shop.answer_ms = f"each message takes {hop_ms} ms longer", shop.world.call_timeout_ms
     shop.recover()
-    took: dict[NodeName, list[float]] = {node: [] for node in shop.visit.nodes}
-    for node in shop.visit.nodes * REQUESTS_EACH:
+    took: dict[NodeName, list[float]] = {node: [] for node in shop.check_run.nodes}
+    for node in shop.check_run.nodes * REQUESTS_EACH:
         took[node].append(shop.update(key, node).took_ms)
-        shop.wait(shop.visit.random.randint(hop_ms, 5 * hop_ms))  # out of step with any heartbeat
+        shop.wait(shop.check_run.random.randint(hop_ms, 5 * hop_ms))  # out of step with any heartbeat
     _still_right(shop, key)
     return {node: median(times) for node, times in took.items()}
 
 
-def _used_key(shop: ProjectHarness) -> Key:
+def _used_key(shop: CheckedCluster) -> Key:
     (key,) = shop.new_keys(1)
-    shop.write(key, shop.visit.nodes[0])
+    shop.write(key, shop.check_run.nodes[0])
     return key
 
 
-def _still_right(shop: ProjectHarness, key: Key) -> None:
+def _still_right(shop: CheckedCluster, key: Key) -> None:
     shop.agree()
-    read_everywhere(shop, [key], shop.visit.nodes)
+    read_everywhere(shop, [key], shop.check_run.nodes)

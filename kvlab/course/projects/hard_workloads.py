@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from itertools import cycle
 
-from kvlab.course.engine.harness import ProjectHarness, Visit
+from kvlab.course.engine.harness import CheckedCluster, CheckRun
 from kvlab.course.projects.project import FAULTS, CheckKind, CheckSpec
 from kvlab.course.projects.scripted_checks import (
     KEYS,
@@ -29,10 +29,10 @@ REPAIR_DELAY_MS = 30
 """How long a message of a repair is on its way, while a customer writes again."""
 
 
-def same_values(visit: Visit, _: CheckSpec) -> None:
+def same_values(check_run: CheckRun, _: CheckSpec) -> None:
     """A value comes again: under its key, under another key, and after a newer one."""
-    with visit.shop() as shop:
-        pairs = [(node, other) for node, other, *_rest in turns(visit.nodes)]
+    with check_run.ready_cluster() as shop:
+        pairs = [(node, other) for node, other, *_rest in turns(check_run.nodes)]
         places = dict(zip(shop.new_keys(len(pairs)), pairs, strict=True))
         value = shop.new_value()
         shop.situation = "customers write the same value again"
@@ -40,34 +40,34 @@ def same_values(visit: Visit, _: CheckSpec) -> None:
             for key, (node, _other) in [*places.items()] * times:
                 shop.write(key, node, value)
             shop.agree()
-        if SAME in visit.project.promises:  # equal stores don't show whether the last writes have spread
-            shop.wait(1000 * visit.project.agree_s)
+        if SAME in check_run.project.promises:  # equal stores don't show whether the last writes have spread
+            shop.wait(1000 * check_run.project.agree_s)
         for next_value in (shop.new_value(), value):
             for key, (_node, other) in places.items():
                 shop.write(key, other, next_value)
             shop.agree()
-            read_everywhere(shop, [*places], visit.nodes)
+            read_everywhere(shop, [*places], check_run.nodes)
 
 
-def same_payments(visit: Visit, _: CheckSpec) -> None:
+def same_payments(check_run: CheckRun, _: CheckSpec) -> None:
     """Two customers pay the same amount from one card: one after the other, and at once."""
-    for gap_ms in (2 * visit.project.answer_ms, 0):
-        with visit.shop() as shop:
+    for gap_ms in (2 * check_run.project.answer_ms, 0):
+        with check_run.ready_cluster() as shop:
             shop.situation = "two customers pay the same amount from one card, which is then filled again"
             [key] = shop.new_keys(1)
-            for node, other, *_rest in turns(visit.nodes):
+            for node, other, *_rest in turns(check_run.nodes):
                 shop.write(key, node, b"100")
                 first, second = (Put(key, b"40", via, only_if=(b"100",)) for via in (node, other))
                 shop.overlap(At(0, first), At(gap_ms, second))
                 shop.do(Check(LINEAR))
 
 
-def long_outage(visit: Visit, spec: CheckSpec) -> None:
+def long_outage(check_run: CheckRun, spec: CheckSpec) -> None:
     """Servers miss hundreds of keys, or are away for long. Each key is written once, so no write heals it."""
     fault = next((fault for fault in spec.faults if fault in FAULTS[CheckKind.RETURNS]), Fault.RESTART)
-    gone, rest = visit.nodes[: spec.away], visit.nodes[spec.away :]
+    gone, rest = check_run.nodes[: spec.away], check_run.nodes[spec.away :]
     for count, outage_ms in ((MANY_KEYS, 500), (KEYS // 2, LONG_OUTAGE_MS)):
-        with visit.shop() as shop:
+        with check_run.ready_cluster() as shop:
             old = stocked(shop, KEYS // 2)
             take_away(shop, fault, gone)
             new = shop.new_keys(count)
@@ -79,15 +79,15 @@ def long_outage(visit: Visit, spec: CheckSpec) -> None:
             shop.agree()
             for key, node in zip([*old, *new], cycle(gone)):
                 shop.read(key, node)
-            serve(shop, old, visit.nodes)
+            serve(shop, old, check_run.nodes)
             shop.agree()
 
 
-def one_restart(visit: Visit, _: CheckSpec) -> None:
+def one_restart(check_run: CheckRun, _: CheckSpec) -> None:
     """Only one server restarts, so the others still remember what they knew of it."""
-    with visit.shop() as shop:
+    with check_run.ready_cluster() as shop:
         [key] = shop.new_keys(1)
-        for node in visit.nodes:
+        for node in check_run.nodes:
             for _again in range(3):
                 shop.write(key, node)
             shop.agree()
@@ -96,13 +96,13 @@ def one_restart(visit: Visit, _: CheckSpec) -> None:
             shop.recover()
             shop.write(key, node)
             shop.agree()
-            read_everywhere(shop, [key], visit.nodes)
+            read_everywhere(shop, [key], check_run.nodes)
 
 
-def write_in_repair(visit: Visit, _: CheckSpec) -> None:
+def write_in_repair(check_run: CheckRun, _: CheckSpec) -> None:
     """A key changes again when its older value has just reached another server, whose answer isn't back."""
-    with visit.shop() as shop:
-        for node, key in zip(visit.nodes, shop.new_keys(len(visit.nodes)), strict=True):
+    with check_run.ready_cluster() as shop:
+        for node, key in zip(check_run.nodes, shop.new_keys(len(check_run.nodes)), strict=True):
             take_away(shop, Fault.PARTITION, [node])
             shop.write(key, node)
             shop.wait(500)
@@ -114,6 +114,6 @@ def write_in_repair(visit: Visit, _: CheckSpec) -> None:
             shop.agree()
 
 
-def _until_another_saves(shop: ProjectHarness, node: NodeName) -> None:
+def _until_another_saves(shop: CheckedCluster, node: NodeName) -> None:
     shop.saved.clear()
     shop.until(lambda: bool(shop.saved - {node.name}), REPAIR_DELAY_MS // 2, within_s=shop.project.agree_s)

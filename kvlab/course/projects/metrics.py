@@ -8,7 +8,7 @@ from statistics import mean, median
 
 import msgspec
 
-from kvlab.course.engine.harness import CheckFailed, Visit
+from kvlab.course.engine.harness import CheckFailed, CheckRun
 from kvlab.course.engine.run_checks import cluster_of
 from kvlab.course.projects import budget_checks, scripted_checks
 from kvlab.course.projects.project import Project
@@ -37,14 +37,14 @@ class Figures(msgspec.Struct, frozen=True):
 def figures(project: Project, piece: Path, seed: int = 1) -> Figures | None:
     """Measure a design. None if it doesn't run, or answers wrongly or not at all on a good day."""
     try:
-        visit = Visit(project, cluster_of(project, piece, seed))
-        with visit.shop() as shop:
+        check_run = CheckRun(project, cluster_of(project, piece, seed))
+        with check_run.ready_cluster() as shop:
             messages, idle = budget_checks.messages_of_a_change(shop), budget_checks.idle_messages(shop)
             ms = median(budget_checks.times_of_a_change(shop).values())
-        if len(visit.calm.misses) == visit.calm.asked:
+        if len(check_run.calm.misses) == check_run.calm.asked:
             return None
         days = (Fault.DEATH, 1), (Fault.PARTITION, (project.nodes - 1) // 2), (None, 0)
-        shares = [_available_percent(Visit(project, visit.config), *day) for day in days]
+        shares = [_available_percent(CheckRun(project, check_run.config), *day) for day in days]
     except (CheckFailed, PieceError, SystemExit):
         return None
     return Figures(
@@ -52,15 +52,15 @@ def figures(project: Project, piece: Path, seed: int = 1) -> Figures | None:
     )
 
 
-def _available_percent(visit: Visit, fault: Fault | None, count: int) -> float:
+def _available_percent(check_run: CheckRun, fault: Fault | None, count: int) -> float:
     """Take `count` servers away, each in turn. Without a fault, cut all off from each other."""
-    for nodes in scripted_checks.turns(visit.nodes) if fault else [visit.nodes]:
-        with visit.shop() as shop:
+    for nodes in scripted_checks.turns(check_run.nodes) if fault else [check_run.nodes]:
+        with check_run.ready_cluster() as shop:
             if fault:
                 scripted_checks.take_away(shop, fault, nodes[:count])
             else:
                 scripted_checks.isolate(shop)
-            running = [node for node in visit.nodes if node.name in shop.world.up()]
+            running = [node for node in check_run.nodes if node.name in shop.world.up()]
             for key, node in zip(shop.new_keys(4 * len(running)), cycle(running)):
                 shop.write(key, node)
-    return 100 * (1 - len(visit.troubled.misses) / visit.troubled.asked)
+    return 100 * (1 - len(check_run.troubled.misses) / check_run.troubled.asked)

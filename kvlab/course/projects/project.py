@@ -16,7 +16,7 @@ from msgspec import Meta
 
 from kvlab.course.chapters import ExerciseHint
 from kvlab.course.projects import starters
-from kvlab.course.projects.attacks.schema import Cast
+from kvlab.course.projects.attacks.schema import AttackSpec
 from kvlab.course.projects.toml_errors import Mistake, Text, read_file
 from kvlab.errors import UserError, listed
 from kvlab.promises import BACK, LINEAR, SAME, SIBLINGS, Fault
@@ -177,7 +177,7 @@ class Written(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=T
     letter: Text
     promises: tuple[Promise, ...]
     checks: Annotated[tuple[CheckSpec, ...], Meta(min_length=1, max_length=100)]
-    casts: Annotated[tuple[Cast, ...], Meta(max_length=100)] = ()
+    casts: Annotated[tuple[AttackSpec, ...], Meta(max_length=100)] = ()
     needs_line: str = ""
     """What the shop needs, as a list of projects says it."""
     chapters: tuple[int, ...] = ()

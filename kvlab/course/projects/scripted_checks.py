@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from itertools import combinations, cycle, product
 
 from kvlab.copies import Key
-from kvlab.course.engine.harness import AS_WRITTEN, CALM, Nodes, ProjectHarness, Visit
+from kvlab.course.engine.harness import AS_WRITTEN, CALM, CheckedCluster, CheckRun, Nodes
 from kvlab.course.projects.project import CheckSpec
 from kvlab.course.projects.scenario_variants import varied
 from kvlab.course.projects.teacher_scenario import parsed
@@ -29,28 +29,28 @@ OUTAGE_MS = 5000
 """How long an outage lasts at least. By then, a design has noticed it, and a few retries are used up."""
 
 
-def answers(visit: Visit, _: CheckSpec) -> None:
-    with visit.shop() as shop:
-        for key, node in zip(shop.new_keys(KEYS), cycle(visit.nodes)):
+def answers(check_run: CheckRun, _: CheckSpec) -> None:
+    with check_run.ready_cluster() as shop:
+        for key, node in zip(shop.new_keys(KEYS), cycle(check_run.nodes)):
             shop.read(key, node)
             for _again in range(2):
                 shop.write(key, node)
                 shop.read(key, node)
 
 
-def shares(visit: Visit, _: CheckSpec) -> None:
-    with visit.shop() as shop:
+def shares(check_run: CheckRun, _: CheckSpec) -> None:
+    with check_run.ready_cluster() as shop:
         keys = shop.new_keys(2)
-        for node in [*visit.nodes, *reversed(visit.nodes)]:
+        for node in [*check_run.nodes, *reversed(check_run.nodes)]:
             for key in keys:
                 shop.write(key, node)
             shop.agree()
-            read_everywhere(shop, keys, visit.nodes)
+            read_everywhere(shop, keys, check_run.nodes)
 
 
-def pays(visit: Visit, _: CheckSpec) -> None:
-    with visit.shop() as shop:
-        for (node, other, *_rest), key in zip(turns(visit.nodes), shop.new_keys(KEYS), strict=False):
+def pays(check_run: CheckRun, _: CheckSpec) -> None:
+    with check_run.ready_cluster() as shop:
+        for (node, other, *_rest), key in zip(turns(check_run.nodes), shop.new_keys(KEYS), strict=False):
             shop.pay_again(key, node, (b"50.00",))
             for _again in range(3):
                 before = shop.right(key)[0]
@@ -59,9 +59,9 @@ def pays(visit: Visit, _: CheckSpec) -> None:
                 shop.read(key, node)
 
 
-def restart(visit: Visit, _: CheckSpec) -> None:
-    with visit.shop() as shop:
-        places = list(zip(shop.new_keys(KEYS), cycle(visit.nodes)))
+def restart(check_run: CheckRun, _: CheckSpec) -> None:
+    with check_run.ready_cluster() as shop:
+        places = list(zip(shop.new_keys(KEYS), cycle(check_run.nodes)))
         for key, node in places * 2:
             shop.update(key, node)
         restart_all(shop)
@@ -71,14 +71,14 @@ def restart(visit: Visit, _: CheckSpec) -> None:
             shop.read(key, node)
 
 
-def away(visit: Visit, spec: CheckSpec) -> None:
+def away(check_run: CheckRun, spec: CheckSpec) -> None:
     for fault in spec.faults:
-        for gone, rest in _splits(visit.nodes, spec.away, every=fault is Fault.DEATH):
-            with visit.shop() as shop:
+        for gone, rest in _splits(check_run.nodes, spec.away, every=fault is Fault.DEATH):
+            with check_run.ready_cluster() as shop:
                 keys = stocked(shop)
                 take_away(shop, fault, gone)
-                sides = [rest, gone] if fault is Fault.PARTITION and visit.project.always_open else [rest]
-                for pause_ms in (0, OUTAGE_MS) if visit.project.always_open else (0,):
+                sides = [rest, gone] if fault is Fault.PARTITION and check_run.project.always_open else [rest]
+                for pause_ms in (0, OUTAGE_MS) if check_run.project.always_open else (0,):
                     shop.wait(pause_ms)
                     for number, side in enumerate(sides):
                         serve(shop, keys[number :: len(sides)], side)
@@ -86,66 +86,70 @@ def away(visit: Visit, spec: CheckSpec) -> None:
                     _nothing_crosses(shop, gone[0], rest[0])
 
 
-def alone(visit: Visit, _: CheckSpec) -> None:
-    with visit.shop() as shop:
+def alone(check_run: CheckRun, _: CheckSpec) -> None:
+    with check_run.ready_cluster() as shop:
         keys = stocked(shop)
         isolate(shop)
-        serve(shop, keys, visit.nodes)
+        serve(shop, keys, check_run.nodes)
         shop.wait(OUTAGE_MS)
-        serve(shop, keys, visit.nodes)
-        _nothing_crosses(shop, *visit.nodes[:2])
+        serve(shop, keys, check_run.nodes)
+        _nothing_crosses(shop, *check_run.nodes[:2])
 
 
-def returns(visit: Visit, spec: CheckSpec) -> None:
+def returns(check_run: CheckRun, spec: CheckSpec) -> None:
     for fault in spec.faults:
-        for gone, rest in _splits(visit.nodes, spec.away):
-            with visit.shop() as shop:
+        for gone, rest in _splits(check_run.nodes, spec.away):
+            with check_run.ready_cluster() as shop:
                 keys = stocked(shop)
                 take_away(shop, fault, gone)
                 _write_apart(shop, keys, rest, gone if fault is Fault.PARTITION else ())
                 bring_back(shop, fault, gone)
                 shop.agree()
-                serve(shop, shop.new_keys(len(visit.nodes)), visit.nodes)  # other keys, or it would repair
+                serve(
+                    shop, shop.new_keys(len(check_run.nodes)), check_run.nodes
+                )  # other keys, or it would repair
                 take_away(shop, Fault.DEATH, rest[:1], before=f"{shop.situation}. Now ")
                 for key, node in zip(keys, cycle(gone)):
                     shop.read(key, node)
 
 
-def cut_and_restart(visit: Visit, _: CheckSpec) -> None:
-    with visit.shop() as shop:
-        keys, few = stocked(shop), (len(visit.nodes) - 1) // 2
-        take_away(shop, Fault.PARTITION, visit.nodes[:few])
-        _write_apart(shop, keys, visit.nodes[few:], visit.nodes[:few])
+def cut_and_restart(check_run: CheckRun, _: CheckSpec) -> None:
+    with check_run.ready_cluster() as shop:
+        keys, few = stocked(shop), (len(check_run.nodes) - 1) // 2
+        take_away(shop, Fault.PARTITION, check_run.nodes[:few])
+        _write_apart(shop, keys, check_run.nodes[few:], check_run.nodes[:few])
         restart_all(shop)
         shop.do(Heal())
         shop.situation = "all servers have restarted during a cut, and then it has healed"
         shop.recover()
         shop.agree()
-        read_everywhere(shop, keys, visit.nodes)
+        read_everywhere(shop, keys, check_run.nodes)
         shop.situation = CALM
         restart_all(shop)  # a write must also replace the values from before a restart
-        serve(shop, keys, visit.nodes)
+        serve(shop, keys, check_run.nodes)
         shop.agree()
 
 
-def survivors(visit: Visit, _: CheckSpec) -> None:
-    for count in range(1, len(visit.nodes) - 1):
-        for gone, rest in _splits(visit.nodes, count, every=True):
-            with visit.shop() as shop:
+def survivors(check_run: CheckRun, _: CheckSpec) -> None:
+    for count in range(1, len(check_run.nodes) - 1):
+        for gone, rest in _splits(check_run.nodes, count, every=True):
+            with check_run.ready_cluster() as shop:
                 take_away(shop, Fault.DEATH, gone)
                 serve(shop, shop.new_keys(len(rest)), rest)
                 shop.agree()
 
 
-def cut_and_death(visit: Visit, _: CheckSpec) -> None:
+def cut_and_death(check_run: CheckRun, _: CheckSpec) -> None:
     """A write reaches some servers, and then its own server dies. Those that have it must pass it on."""
-    for nodes in turns(visit.nodes):
-        with visit.shop() as shop:
+    for nodes in turns(check_run.nodes):
+        with check_run.ready_cluster() as shop:
             keys, (writer, *others) = stocked(shop), nodes
             side = len(nodes) // 2 + 1
             take_away(shop, Fault.PARTITION, nodes[side:])
             for key in keys[:2]:
-                if LINEAR not in visit.project.promises:  # the write may have been on the dead server only
+                if (
+                    LINEAR not in check_run.project.promises
+                ):  # the write may have been on the dead server only
                     shop.maybe[key] += shop.right(key)
                 shop.update(key, writer)
             shop.wait(1000)
@@ -156,57 +160,57 @@ def cut_and_death(visit: Visit, _: CheckSpec) -> None:
             read_everywhere(shop, keys[:2], others)
 
 
-def bad_network(visit: Visit, _: CheckSpec) -> None:
-    with visit.shop() as shop:
-        keys, percent = stocked(shop), visit.project.loss_percent
-        for node in visit.nodes:
+def bad_network(check_run: CheckRun, _: CheckSpec) -> None:
+    with check_run.ready_cluster() as shop:
+        keys, percent = stocked(shop), check_run.project.loss_percent
+        for node in check_run.nodes:
             shop.do(commands.Lose(node, None, percent), commands.Duplicate(node, None, 30))
             shop.do(Slow(node, None, (100, 100)))
         shop.situation = f"{percent}% of the messages get lost, and others come late or twice"
         for _again in range(3):
-            serve(shop, keys, visit.nodes)
+            serve(shop, keys, check_run.nodes)
         shop.wait(500)
         shop.do(Heal())
         shop.situation = "messages got lost, or came late or twice. Now the network is healthy again"
         shop.agree()
-        read_everywhere(shop, keys, visit.nodes)
+        read_everywhere(shop, keys, check_run.nodes)
 
 
-def clocks(visit: Visit, _: CheckSpec) -> None:
-    with visit.shop() as shop:
-        fast, slow, *others = visit.random.sample(visit.nodes, len(visit.nodes))
-        skew_s, keys = visit.project.skew_s, shop.new_keys(2)
+def clocks(check_run: CheckRun, _: CheckSpec) -> None:
+    with check_run.ready_cluster() as shop:
+        fast, slow, *others = check_run.random.sample(check_run.nodes, len(check_run.nodes))
+        skew_s, keys = check_run.project.skew_s, shop.new_keys(2)
         shop.do(Skew(fast, 1000 * skew_s), Skew(slow, -1000 * skew_s))
         shop.situation = f"the clock of {fast} is {skew_s} s fast, and that of {slow} is {skew_s} s slow"
         shop.recover()
         for node in (fast, *others, slow):
             serve(shop, keys, [node])
             shop.agree()
-        read_everywhere(shop, keys, visit.nodes)
+        read_everywhere(shop, keys, check_run.nodes)
 
 
-def last_copy(visit: Visit, spec: CheckSpec) -> None:
+def last_copy(check_run: CheckRun, spec: CheckSpec) -> None:
     """Look for the key with the fewest copies, and kill the servers that have it."""
-    with visit.shop() as shop:
+    with check_run.ready_cluster() as shop:
         keys = stocked(shop, MANY_KEYS)
         shop.recover()
         key = min(keys, key=lambda key: len(shop.keepers(key)))
         gone = shop.keepers(key)[: spec.away]
         if gone:
             take_away(shop, Fault.DEATH, gone)
-        read_everywhere(shop, [key], [node for node in visit.nodes if node not in gone])
+        read_everywhere(shop, [key], [node for node in check_run.nodes if node not in gone])
 
 
-def scenario(visit: Visit, spec: CheckSpec) -> None:
-    written = parsed(spec.scenario, visit.project.nodes)
-    _play(visit, written, AS_WRITTEN)
-    for _again in range(spec.seeds if visit.project.varies(spec) else 0):
-        other = varied(written, visit.random, visit.project.nodes)
-        _play(visit, other, "the scenario of this check, with other keys and values")
+def scenario(check_run: CheckRun, spec: CheckSpec) -> None:
+    written = parsed(spec.scenario, check_run.project.nodes)
+    _play(check_run, written, AS_WRITTEN)
+    for _again in range(spec.seeds if check_run.project.varies(spec) else 0):
+        other = varied(written, check_run.random, check_run.project.nodes)
+        _play(check_run, other, "the scenario of this check, with other keys and values")
 
 
-def _play(visit: Visit, lines: Scenario, situation: str) -> None:
-    with visit.shop() as shop:
+def _play(check_run: CheckRun, lines: Scenario, situation: str) -> None:
+    with check_run.ready_cluster() as shop:
         shop.situation = situation
         run = run_scenario(lines, shop.world, begin=lambda line: shop.lines.append(line.command))
         shop.judge(shop.world.run(run).failure)
@@ -215,21 +219,21 @@ def _play(visit: Visit, lines: Scenario, situation: str) -> None:
 # -- what customers do -----------------------------------------------------------------------------
 
 
-def stocked(shop: ProjectHarness, count: int = KEYS) -> list[Key]:
+def stocked(shop: CheckedCluster, count: int = KEYS) -> list[Key]:
     """Write some keys on a good day, and return them."""
     keys = shop.new_keys(count)
-    for key, node in zip(keys, cycle(shop.visit.nodes)):
+    for key, node in zip(keys, cycle(shop.check_run.nodes)):
         shop.write(key, node)
     shop.agree()
     return keys
 
 
-def read_everywhere(shop: ProjectHarness, keys: Sequence[Key], nodes: Nodes) -> None:
+def read_everywhere(shop: CheckedCluster, keys: Sequence[Key], nodes: Nodes) -> None:
     for key, node in product(keys, nodes):
         shop.read(key, node)
 
 
-def serve(shop: ProjectHarness, keys: Sequence[Key], nodes: Nodes) -> None:
+def serve(shop: CheckedCluster, keys: Sequence[Key], nodes: Nodes) -> None:
     """Read, change and read each key. If reads are never old, the last one asks another server."""
     for key, (node, *others) in zip(keys, cycle(turns(nodes))):
         shop.read(key, node)
@@ -237,7 +241,7 @@ def serve(shop: ProjectHarness, keys: Sequence[Key], nodes: Nodes) -> None:
         shop.read(key, others[0] if others and LINEAR in shop.project.promises else node)
 
 
-def _write_apart(shop: ProjectHarness, keys: Sequence[Key], rest: Nodes, gone: Nodes) -> None:
+def _write_apart(shop: CheckedCluster, keys: Sequence[Key], rest: Nodes, gone: Nodes) -> None:
     """Change all keys. If both sides of a cut must answer, a third is changed here, there and on both."""
     third = len(keys) // 3 if gone and shop.project.always_open else 0
     for key, node in zip(keys[third:], cycle(rest)):
@@ -247,7 +251,7 @@ def _write_apart(shop: ProjectHarness, keys: Sequence[Key], rest: Nodes, gone: N
     shop.wait(OUTAGE_MS)
 
 
-def _nothing_crosses(shop: ProjectHarness, one: NodeName, other: NodeName) -> None:
+def _nothing_crosses(shop: CheckedCluster, one: NodeName, other: NodeName) -> None:
     """Only this shows that nodes share memory: they know what no message can have told them."""
     for key, (writer, reader) in zip(shop.new_keys(2), ((one, other), (other, one)), strict=True):
         value = shop.new_value()
@@ -256,13 +260,13 @@ def _nothing_crosses(shop: ProjectHarness, one: NodeName, other: NodeName) -> No
         if shop.ask(Get(key, reader)).values == (value,):
             shop.lines.pop()
             shared = v.SharedMemory(key=v.text(key), node=reader.name, writer=writer.name)
-            raise shop.complaint(shared, Expect(GetIs(key, reader, "!=", (value,))), key=key)
+            raise shop.failure(shared, Expect(GetIs(key, reader, "!=", (value,))), key=key)
 
 
 # -- what goes wrong -------------------------------------------------------------------------------
 
 
-def take_away(shop: ProjectHarness, fault: Fault, gone: Nodes, before: str = "") -> None:
+def take_away(shop: CheckedCluster, fault: Fault, gone: Nodes, before: str = "") -> None:
     """Kill, pause or cut off these servers, and give the others time to notice."""
     if fault is Fault.PARTITION:
         shop.cut(gone)
@@ -273,20 +277,20 @@ def take_away(shop: ProjectHarness, fault: Fault, gone: Nodes, before: str = "")
     shop.recover()
 
 
-def isolate(shop: ProjectHarness) -> None:
-    shop.do(Partition(tuple((node,) for node in shop.visit.nodes)))
+def isolate(shop: CheckedCluster) -> None:
+    shop.do(Partition(tuple((node,) for node in shop.check_run.nodes)))
     shop.situation = "no server can reach any other"
     shop.recover()
 
 
-def restart_all(shop: ProjectHarness) -> None:
-    shop.do(*map(Kill, shop.visit.nodes), *map(Restart, shop.visit.nodes))
+def restart_all(shop: CheckedCluster) -> None:
+    shop.do(*map(Kill, shop.check_run.nodes), *map(Restart, shop.check_run.nodes))
     before = "" if shop.situation == CALM else f"{shop.situation}, and "
     shop.situation = f"{before}all servers have restarted. Only `self.store` and `self.disk` survive that"
     shop.recover()
 
 
-def bring_back(shop: ProjectHarness, fault: Fault, gone: Nodes) -> None:
+def bring_back(shop: CheckedCluster, fault: Fault, gone: Nodes) -> None:
     if fault is Fault.PARTITION:
         shop.do(Heal())
     else:

@@ -66,8 +66,8 @@ def _function(step: int, name: str) -> CheckFunction:
 def _run_earlier(harness: Harness, chapter: int, milestone: Milestone) -> None:
     try:
         _function(chapter, milestone.name)(harness)
-    except CheckFailed as complaint:
-        complaint.earlier_check = chapter, milestone.rule
+    except CheckFailed as failure:
+        failure.earlier_check = chapter, milestone.rule
         raise
     harness.measurement = None  # only one that fails is news
 
@@ -78,9 +78,9 @@ def _fuzz(harness: Harness, check: CheckSpec, index: int) -> None:
         clocks.require_contexts(harness)
     promises = task.promises or (cap.chosen_promise(harness),)
     config = with_promises(replace(harness.config, chance="named"), promises, check)
-    seeds = seeds_of(harness.visit, check)
+    seeds = seeds_of(harness.check_run, check)
     # A released task keeps its runs, and up to 0.10.0 each file with the starter's docstring got these.
-    run_seeds = partial(fuzz, harness.visit, config, assume_seconds=True)
+    run_seeds = partial(fuzz, harness.check_run, config, assume_seconds=True)
     if run_seeds([seeds[index]]) is not None:
         METER.renew()  # it's enough if a run of another seed decides that promise
         if undecided := run_seeds(seeds):

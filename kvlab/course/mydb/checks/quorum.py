@@ -234,7 +234,7 @@ def _expect_agreement(run: Run, replica: str, others: list[str]) -> None:
     for node in others:
         if set(found := tuple(run.stored(node))) != set(winner):
             wrong = v.WrongCopy(key=CART, node=node, found=found, expected=winner, other_node=replica)
-            raise run.shop.complaint(wrong, parse_line("check convergence"))
+            raise run.shop.failure(wrong, parse_line("check convergence"))
 
 
 def _miss(run: Run, replica: str, value: str, via: str) -> None:

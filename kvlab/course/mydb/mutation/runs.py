@@ -16,7 +16,7 @@ from kvlab import stages
 from kvlab.config import ClusterConfig
 from kvlab.course import restrictions
 from kvlab.course.engine.failure_report import cluster_line, joined
-from kvlab.course.engine.harness import CheckFailed, Visit
+from kvlab.course.engine.harness import CheckFailed, CheckRun
 from kvlab.course.engine.run_checks import FIRST_WITH_A_RING, FIXED_SEED, cluster_of
 from kvlab.course.engine.step_budget import METER
 from kvlab.course.engine.traffic import recording
@@ -177,7 +177,7 @@ class Runs:
         file = self.file_of(mutant)
         stage = replace(stages.find(self._config.stage), file=str(file))
         config = replace(self._config, stage=stage, seed=FIXED_SEED + variation)
-        harness = Harness(self._task, Visit(self._task, config))
+        harness = Harness(self._task, CheckRun(self._task, config))
         METER.begin(str(file), STEPS)
         with restrictions.around(file), without_await_warnings(), harness.cluster() as run:
             yield run, config

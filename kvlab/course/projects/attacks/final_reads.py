@@ -14,7 +14,7 @@ from collections.abc import Sequence
 from kvlab.check.durability import is_stale, latest_acknowledged
 from kvlab.check.history import Operation, by_key, known_to
 from kvlab.copies import Key
-from kvlab.course.engine.harness import CheckFailed, ProjectHarness, no_answer
+from kvlab.course.engine.harness import CheckedCluster, CheckFailed, no_answer
 from kvlab.errors import Outcome
 from kvlab.explain import violation as v
 from kvlab.fuzz.plan import PATIENCE_MS
@@ -27,7 +27,7 @@ WAITS_MS = (250, 500, 1000, 3000, PATIENCE_MS)
 """The waits between the tries. Time costs work, so the first ones are short."""
 
 
-def read_at_every_server(shop: ProjectHarness) -> None:
+def read_at_every_server(shop: CheckedCluster) -> None:
     """Raises CheckFailed."""
     written = [key for key, ops in by_key(shop.session.history).items() if any(op.is_write for op in ops)]
     for wait_ms in WAITS_MS:
@@ -36,18 +36,18 @@ def read_at_every_server(shop: ProjectHarness) -> None:
         shop.wait(wait_ms)
     if SAME in shop.project.promises and not _stores_agree(shop, written):
         shop.do(Check(SAME))
-    if complaint := _wrong_end(shop, written):
-        raise complaint
+    if failure := _wrong_end(shop, written):
+        raise failure
 
 
-def _stores_agree(shop: ProjectHarness, keys: Sequence[Key]) -> bool:
+def _stores_agree(shop: CheckedCluster, keys: Sequence[Key]) -> bool:
     """Return whether all running servers store the same, or needn't."""
     if SAME not in shop.project.promises:
         return True
     return all(len({frozenset(value) for _node, value in shop.copies(key)}) <= 1 for key in keys)
 
 
-def _wrong_end(shop: ProjectHarness, keys: Sequence[Key]) -> CheckFailed | None:
+def _wrong_end(shop: CheckedCluster, keys: Sequence[Key]) -> CheckFailed | None:
     """Return what more time might repair. Raises CheckFailed about what it can't."""
     converges = SAME in shop.project.promises
     for key in keys:
@@ -55,20 +55,20 @@ def _wrong_end(shop: ProjectHarness, keys: Sequence[Key]) -> CheckFailed | None:
         for node in shop.world.up():
             result = shop.ask(Get(key, NodeName(node)))
             if result.outcome is not Outcome.OK:
-                return shop.complaint(no_answer(result), Expect(ResultIs("=", "ok")), key=key)
-            if (complaint := old_read(shop)) and not converges:
-                raise complaint
+                return shop.failure(no_answer(result), Expect(ResultIs("=", "ok")), key=key)
+            if (failure := old_read(shop)) and not converges:
+                raise failure
             reads.append(shop.session.history[-1])
             differs = set(reads[-1].found) != set(reads[0].found)
-            if not complaint and differs and (converges or _is_settled(shop, key)):
-                complaint = _differs(shop, reads[0], reads[-1])
-            if complaint:
-                return complaint
+            if not failure and differs and (converges or _is_settled(shop, key)):
+                failure = _differs(shop, reads[0], reads[-1])
+            if failure:
+                return failure
     return None
 
 
-def old_read(shop: ProjectHarness) -> CheckFailed | None:
-    """Return the complaint about the read that has just ended, if it has missed a write."""
+def old_read(shop: CheckedCluster) -> CheckFailed | None:
+    """Return the failure about the read that has just ended, if it has missed a write."""
     read = next(op for op in reversed(shop.session.history) if op.kind == "get")
     known = known_to(read, shop.session.all_begun())
     if not is_stale(read, known):
@@ -80,12 +80,12 @@ def old_read(shop: ProjectHarness) -> CheckFailed | None:
     return _in_place_of_the_read(shop, wrong, GetIs(read.key, NodeName(read.via), "!=", read.found))
 
 
-def _is_settled(shop: ProjectHarness, key: Key) -> bool:
+def _is_settled(shop: CheckedCluster, key: Key) -> bool:
     """Return whether each customer knows what became of their write."""
     return not any(op.is_write and op.outcome is Outcome.UNKNOWN for op in by_key(shop.session.history)[key])
 
 
-def _differs(shop: ProjectHarness, one: Operation, other: Operation) -> CheckFailed:
+def _differs(shop: CheckedCluster, one: Operation, other: Operation) -> CheckFailed:
     differs = v.DivergentReads(
         key=v.text(one.key),
         node=other.via,
@@ -96,8 +96,8 @@ def _differs(shop: ProjectHarness, one: Operation, other: Operation) -> CheckFai
     return _in_place_of_the_read(shop, differs, GetIs(one.key, NodeName(other.via), "=", one.found))
 
 
-def _in_place_of_the_read(shop: ProjectHarness, violation: v.Violation, condition: GetIs) -> CheckFailed:
+def _in_place_of_the_read(shop: CheckedCluster, violation: v.Violation, condition: GetIs) -> CheckFailed:
     """The `expect` is the read of the last line. A second one might find it repaired."""
-    complaint = shop.complaint(violation, key=condition.key)
-    complaint.lines = (*complaint.lines[:-1], Expect(condition))
-    return complaint
+    failure = shop.failure(violation, key=condition.key)
+    failure.lines = (*failure.lines[:-1], Expect(condition))
+    return failure

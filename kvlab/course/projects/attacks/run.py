@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from kvlab.check.durability import stale_reads
-from kvlab.course.engine.harness import ProjectHarness
+from kvlab.course.engine.harness import CheckedCluster
 from kvlab.course.projects.attacks.final_reads import old_read, read_at_every_server
 from kvlab.course.projects.attacks.message_faults import Arrival, Message, Move, Seen, with_moves
 from kvlab.course.projects.attacks.scenario import Lines
@@ -17,7 +17,7 @@ LOOK_MS = 20
 """How often to look whether all customers have their answers."""
 
 
-def play(shop: ProjectHarness, lines: Lines, moves: Sequence[Move]) -> Seen:
+def play(shop: CheckedCluster, lines: Lines, moves: Sequence[Move]) -> Seen:
     """Raises CheckFailed."""
     _follow(shop, lines.setup)
     before = len(shop.session.history)
@@ -34,7 +34,7 @@ def play(shop: ProjectHarness, lines: Lines, moves: Sequence[Move]) -> Seen:
     return seen
 
 
-def _play_scenario(shop: ProjectHarness, scenario: Sequence[Command], moves: Sequence[Move]) -> Seen:
+def _play_scenario(shop: CheckedCluster, scenario: Sequence[Command], moves: Sequence[Move]) -> Seen:
     seen, world = Seen([], []), shop.world
 
     def note(sender: str, receiver: str, frame: Frame) -> None:
@@ -47,13 +47,13 @@ def _play_scenario(shop: ProjectHarness, scenario: Sequence[Command], moves: Seq
         seen.began_ms.append(world.at_ms())
         for command in commands:
             _follow(shop, [command])
-            if isinstance(command, Get) and (complaint := old_read(shop)):
-                raise complaint
+            if isinstance(command, Get) and (failure := old_read(shop)):
+                raise failure
     world.network.on_arrival = None
     return seen
 
 
-def _follow(shop: ProjectHarness, commands: Sequence[Command]) -> None:
+def _follow(shop: CheckedCluster, commands: Sequence[Command]) -> None:
     for command in commands:
         shop.do(command)
         shop.judge(shop.last_step.failure)

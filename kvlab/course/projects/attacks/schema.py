@@ -11,7 +11,7 @@ from kvlab.course.projects.toml_errors import Text
 from kvlab.promises import Fault
 
 
-class Cast(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+class AttackSpec(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """A few customers in a short scenario, in which the opponent plays against the design."""
 
     check: str

@@ -16,12 +16,12 @@ from random import Random
 
 from msgspec.structs import replace
 
-from kvlab.course.engine.harness import CheckFailed, Visit
+from kvlab.course.engine.harness import CheckFailed, CheckRun
 from kvlab.course.engine.step_budget import METER
 from kvlab.course.projects.attacks.message_faults import Arrival, Move, Seen, moves_in
 from kvlab.course.projects.attacks.run import play
 from kvlab.course.projects.attacks.scenario import Lines, in_turns
-from kvlab.course.projects.attacks.schema import Cast
+from kvlab.course.projects.attacks.schema import AttackSpec
 from kvlab.course.projects.attacks.shrink import shortened
 from kvlab.course.projects.project import CheckSpec
 from kvlab.design.rpc import words
@@ -35,12 +35,17 @@ TURNS_OF_A_NEW_KIND = 3
 class AttackModel:
     """A `Model` whose transitions only change the scenario. `violates_invariant` runs it."""
 
-    def __init__(self, visit: Visit, cast: Cast, lines: Lines, only_follows_up: bool) -> None:
+    def __init__(self, check_run: CheckRun, attack: AttackSpec, lines: Lines, only_follows_up: bool) -> None:
         """Without `only_follows_up`, any later message can be the next move. That's for a long search."""
-        self._visit, self._cast, self._lines, self._only_follows_up = visit, cast, lines, only_follows_up
+        self._check_run, self._attack, self._lines, self._only_follows_up = (
+            check_run,
+            attack,
+            lines,
+            only_follows_up,
+        )
         self._made: tuple[Move, ...] = ()
         self._seen: dict[tuple[Move, ...], Seen] = {}
-        self.complaint: CheckFailed | None = None
+        self.failure: CheckFailed | None = None
 
     def reset(self) -> None:
         self._made = ()
@@ -53,23 +58,23 @@ class AttackModel:
 
     def violates_invariant(self) -> bool:
         try:
-            with self._visit.shop() as shop:
-                shop.situation = ". Then ".join([self._cast.about, *map(str, self._made)])
+            with self._check_run.ready_cluster() as shop:
+                shop.situation = ". Then ".join([self._attack.about, *map(str, self._made)])
                 self._seen[self._made] = play(shop, self._lines, self._made)
-        except CheckFailed as complaint:
-            self.complaint = complaint
+        except CheckFailed as failure:
+            self.failure = failure
             return True
         return False
 
     def transitions(self) -> Sequence[Move]:
         seen = self._seen[self._made]
-        moves = list(moves_in(self._lines.scenario, seen, self._cast.faults))
+        moves = list(moves_in(self._lines.scenario, seen, self._attack.faults))
         if self._made:
             moves = [move for move in moves if move.arrival > self._made[-1].arrival]
         if self._made and self._only_follows_up:
             caused = _beyond(seen.arrivals, self._seen[self._made[:-1]].arrivals)
             moves = [move for move in moves if move.arrival in caused]
-        return _mixed(moves, _kinds_in(self._visit.project.starter_text))
+        return _mixed(moves, _kinds_in(self._check_run.project.starter_text))
 
 
 def _beyond(arrivals: Sequence[Arrival], before: Sequence[Arrival]) -> set[Arrival]:
@@ -107,24 +112,24 @@ def _kinds_in(starter_text: str) -> Collection[str]:
     return words(node.name for node in ast.walk(tree) if isinstance(node, ast.AsyncFunctionDef)).keys()
 
 
-def attack(visit: Visit, spec: CheckSpec, *, only_follows_up: bool = True) -> None:
+def run_attacks(check_run: CheckRun, spec: CheckSpec, *, only_follows_up: bool = True) -> None:
     """Play the casts of this check. Raises CheckFailed."""
-    for cast in visit.project.casts:
-        if cast.check == spec.name:
-            seed = visit.config.seed if cast.seed is None else cast.seed
+    for attack in check_run.project.casts:
+        if attack.check == spec.name:
+            seed = check_run.config.seed if attack.seed is None else attack.seed
             # With `chance=named`, the name after `as` would be that of one request, and not a customer.
-            theirs = Visit(visit.project, replace(visit.config, chance="stream", seed=seed))
-            for lines in in_turns(cast, visit.project.nodes):
-                _play_games(theirs, AttackModel(theirs, cast, lines, only_follows_up), cast.games)
+            theirs = CheckRun(check_run.project, replace(check_run.config, chance="stream", seed=seed))
+            for lines in in_turns(attack, check_run.project.nodes):
+                _play_games(theirs, AttackModel(theirs, attack, lines, only_follows_up), attack.games)
 
 
-def _play_games(visit: Visit, model: AttackModel, games: int) -> None:
+def _play_games(check_run: CheckRun, model: AttackModel, games: int) -> None:
     checker = ModelChecker(model, MOVES_MAX, skips_visited=False)
     METER.renew()
     while not checker.is_exhausted and checker.states_explored < games:
         checker.step()
-        if model.complaint is not None:
-            raise shortened(visit, model.complaint)
+        if model.failure is not None:
+            raise shortened(check_run, model.failure)
         if METER.is_half_used:  # it's our idea to play so often, so that must not end a busy design
             break
     METER.renew()

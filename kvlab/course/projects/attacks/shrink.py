@@ -5,28 +5,28 @@ from __future__ import annotations
 from collections.abc import Hashable, Sequence
 
 from kvlab.copies import Key
-from kvlab.course.engine.harness import CheckFailed, Visit
+from kvlab.course.engine.harness import CheckFailed, CheckRun
 from kvlab.course.engine.step_budget import METER
 from kvlab.course.projects.attacks.scenario import request_of
 from kvlab.script.commands import Command, Delete, Expect, Get, Put
 from kvlab.script.conditions import GetIs
 
 
-def shortened(visit: Visit, complaint: CheckFailed) -> CheckFailed:
+def shortened(check_run: CheckRun, failure: CheckFailed) -> CheckFailed:
     """Leave out other keys, and then each read. What a failure rests on must stay as it was."""
-    complaint.config, key, complaint.key = visit.config, complaint.key, None
-    if key is None or (heard := _heard(visit, complaint.lines, key)) is None:
-        return complaint
-    lines = [line for line in complaint.lines if not _is_about_another(line, key)]
-    if _heard(visit, lines, key) != heard:
-        lines = list(complaint.lines)
+    failure.config, key, failure.key = check_run.config, failure.key, None
+    if key is None or (heard := _heard(check_run, failure.lines, key)) is None:
+        return failure
+    lines = [line for line in failure.lines if not _is_about_another(line, key)]
+    if _heard(check_run, lines, key) != heard:
+        lines = list(failure.lines)
     reads = [number for number, line in enumerate(lines) if isinstance(line, Get)]
-    for number in reversed(reads[: len(reads) - _reads_that_it_rests_on(lines, len(visit.nodes))]):
+    for number in reversed(reads[: len(reads) - _reads_that_it_rests_on(lines, len(check_run.nodes))]):
         fewer = lines[:number] + lines[number + 1 :]
-        if _heard(visit, fewer, key) == heard:
+        if _heard(check_run, fewer, key) == heard:
             lines = fewer
-    complaint.lines, complaint.has_other_lines = tuple(lines), True
-    return complaint
+    failure.lines, failure.has_other_lines = tuple(lines), True
+    return failure
 
 
 def _is_about_another(line: Command, key: Key) -> bool:
@@ -44,15 +44,15 @@ def _reads_that_it_rests_on(lines: Sequence[Command], nodes: int) -> int:
     return 1  # a read without an answer
 
 
-def _heard(visit: Visit, lines: Sequence[Command], key: Key) -> Hashable:
+def _heard(check_run: CheckRun, lines: Sequence[Command], key: Key) -> Hashable:
     """Return how each write of the key ends, and what the last line finds. None if that line doesn't fail."""
     try:
-        with METER.apart(), visit.started() as shop:
+        with METER.apart(), check_run.new_cluster() as shop:
             shop.do(*lines)
     except CheckFailed:
         return None
-    if (failure := shop.last_step.failure) is None:
+    if (step_failure := shop.last_step.failure) is None:
         return None
     writes = [op for op in shop.session.all_begun() if op.is_write and op.key == key]
     order = tuple(one.before(other) for one in writes for other in writes)
-    return tuple((write.value, write.outcome) for write in writes), order, failure.found
+    return tuple((write.value, write.outcome) for write in writes), order, step_failure.found
