@@ -18,6 +18,7 @@ class TamperCheck:
     def __init__(self) -> None:
         self._modules: dict[str, object] = {}
         self._contents: list[tuple[str, Mapping[str, object], dict[str, object]]] = []
+        self._bases: dict[str, tuple[type, ...]] = {}
 
     def note(self, prefixes: tuple[str, ...] = MODULES) -> None:
         """Remember the loaded modules whose names begin like this."""
@@ -29,6 +30,7 @@ class TamperCheck:
             for key, value in list(vars(module).items()):
                 if isinstance(value, type) and value.__module__ == name:
                     self._contents.append((f"{name}.{key}", vars(value), vars(value).copy()))
+                    self._bases[f"{name}.{key}"] = value.__mro__[1:]
 
     def check(self, piece: Path) -> None:
         """Raise PieceError if the piece has replaced a part of the checks."""
@@ -43,7 +45,11 @@ class TamperCheck:
         for name, now, before in self._contents:
             if now.keys() == before.keys() and all(map(is_, now.values(), before.values())):
                 continue  # there are thousands of names, and this compares them in C
-            for key, value in before.items():
+            # A new attribute of a class replaces the one that it has inherited.
+            added = now.keys() - before.keys()
+            bases = map(vars, self._bases.get(name, ()))
+            inherited = [(key, base[key]) for base in bases for key in added if key in base]
+            for key, value in (*before.items(), *inherited):
                 if (callable(value) or isinstance(value, property)) and now.get(key) is not value:
                     return f"{name}.{key}"
         return ""
