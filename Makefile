@@ -129,7 +129,7 @@ check: lint  ## lint and types only
 	@echo 'The types of all of it: up to a minute the first time, then some seconds.'
 	$(RUN) mypy
 
-bench: $(READY)  ## measure the speed: bench/README.md says what the figures mean
+bench: $(READY)  ## measure the speed, in about 15 minutes: ARGS=--help lists the long benchmarks
 	@$(RUN) bench $(ARGS)
 
 site: $(READY)-docs  ## build the course site into site/: docs/publish.md explains SITE_URL and SITE_NAME

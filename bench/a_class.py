@@ -12,9 +12,9 @@ from pathlib import Path
 
 from bench.figure import Figure
 from bench.release import command_s, no_slower, with_release
-from kvlab.course.exercise_interface import our_projects
+from kvlab.course.catalog import our_projects
 from kvlab.course.mydb.solutions import solution_text
-from kvlab.course.mydb.task import task
+from kvlab.course.mydb.step import mydb
 from kvlab.grade.batch import Limits, grade_all
 from kvlab.grade.roster.lookup import Student
 from kvlab.grade.submissions import Submission
@@ -44,9 +44,9 @@ def measure() -> Iterator[Figure]:
 def _against_release(release: Path) -> Iterator[Figure]:
     """Grade three students in each chapter: one has finished, one is halfway, and one has only begun."""
     for chapter in range(5, 10):
-        count = len(task(chapter).milestones)
+        count = len(mydb(chapter).milestones)
         for student, done in {"ann": count, "ben": count // 2, "eva": 1}.items():
             (folder := release / "class" / student).mkdir(parents=True, exist_ok=True)
-            (folder / task(chapter).piece).write_text(solution_text(chapter, done), encoding="utf-8")
+            (folder / mydb(chapter).piece).write_text(solution_text(chapter, done), encoding="utf-8")
     one_round = partial(command_s, release, "grade", release / "class", "--jobs", "1")
     yield from no_slower("CPU of grading mydb-5 to mydb-9", one_round)

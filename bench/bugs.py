@@ -21,7 +21,7 @@ from bench.figure import Figure, Invariant, report
 from kvlab.cli.fuzz import FOUND
 from kvlab.cli.fuzz_workers import on_all_cores
 from kvlab.config import ClusterConfig
-from kvlab.course.projects.project import CheckKind, find
+from kvlab.course.projects.project import find
 from kvlab.design.examples import example
 from kvlab.design.loader import declared
 from kvlab.fuzz.judge import Kind
@@ -76,7 +76,7 @@ def _false_alarms() -> Iterator[Figure]:
     ]
     for name, solutions in designs.RIGHT.items():
         project = find(name)
-        faults = max((spec.faults for spec in project.checks if spec.trial is CheckKind.RANDOM), key=len)
+        faults = max((spec.faults for spec in project.checks if spec.trial == "random"), key=len)
         promises = tuple(Promised(promise, faults) for promise in (*project.promises, DENIED))
         for solution in solutions:
             stage = replace(find_stage(declared(designs.design(solution))), promises=promises)

@@ -15,7 +15,7 @@ from pathlib import Path
 from bench.figure import Figure, Ratio, divided
 from bench.game import ARROW_KEYS, AT_MOST, ROUNDS, in_the_lab, p95
 from bench.lab import Terminal
-from kvlab.course.mydb.task import task
+from kvlab.course.mydb.step import mydb
 
 MISTAKES = {
     5: ("reads_the_newest", "max(answers.values())", "min(answers.values())"),
@@ -43,8 +43,8 @@ def measure() -> Iterator[Figure]:
 
 
 def _steps(chapter: int) -> list[float]:
-    (check, right, wrong), piece = MISTAKES[chapter], Path(task(chapter).piece)
-    text = task(chapter).solution_file.read_text(encoding="utf-8")
+    (check, right, wrong), piece = MISTAKES[chapter], Path(mydb(chapter).piece)
+    text = mydb(chapter).solution_file.read_text(encoding="utf-8")
     assert right in text, right
     piece.write_text(text.replace(right, wrong), encoding="utf-8")
     command = "check", f"mydb-{chapter}", "--piece", str(piece), "--only", check, "--play"

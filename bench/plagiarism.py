@@ -7,7 +7,7 @@ from functools import partial
 from itertools import cycle, islice
 
 from bench.figure import Figure, Ratio, divided, seconds
-from kvlab.course.exercise_interface import mydb
+from kvlab.course.mydb.step import mydb
 from kvlab.grade.plagiarism.matches import compare
 from kvlab.grade.roster.lookup import Student
 from kvlab.grade.similarity import code_of

@@ -6,10 +6,10 @@ import resource
 from collections.abc import Iterator
 
 from bench.figure import Figure, Invariant, Ratio, divided
-from kvlab.course.exercise_interface import mydb
 from kvlab.course.mydb.mutation.question import COUNT, Wanted
-from kvlab.course.mydb.task import task
+from kvlab.course.mydb.step import mydb
 from kvlab.course.runner.child_process import check_piece
+from kvlab.course.runner.job import CheckOptions
 from kvlab.course.runner.question_process import search_in_a_process
 
 CHAPTERS = range(4, 10)
@@ -19,11 +19,11 @@ AT_MOST = 2
 
 def measure() -> Iterator[Figure]:
     for chapter in CHAPTERS:
-        of, file = mydb(chapter), task(chapter).solution_file
+        of, file = mydb(chapter), mydb(chapter).solution_file
         sheets, grades, counts = [], [], []
         for seed in SEEDS:  # in turns, so a busy moment slows down both
             began = _children_s()
-            check_piece(of, file, seed=seed, optional=False)
+            check_piece(of, file, CheckOptions(seed=seed, run_optional=False))
             graded = _children_s()
             wanted = Wanted(seed=str(seed), with_accounts=True)
             counts.append(len(search_in_a_process(of, file.read_text(encoding="utf-8"), wanted).questions))

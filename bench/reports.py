@@ -14,7 +14,7 @@ from kvlab.course.engine.check_parts import Part
 from kvlab.course.engine.counterexample_text import counterexample_lines
 from kvlab.course.engine.run_checks import PartRunner
 from kvlab.course.mydb.solutions import solution_text
-from kvlab.course.mydb.task import task
+from kvlab.course.mydb.step import mydb
 from tests.real_bugs import WRONG
 from tests.real_bugs.reports import AROUND, COLUMNS, judged, numbers_in
 
@@ -36,7 +36,7 @@ def measure() -> Iterator[Figure]:
 
 def _is_shown(slip: Slip) -> bool:
     """Judge the report of the first milestone that fails."""
-    of = task(slip.chapter)
+    of = mydb(slip.chapter)
     earlier, passing = solution_text(slip.chapter - 1), solution_text(slip.chapter, slip.milestone - 1)
     with TemporaryDirectory() as folder:
         (piece := Path(folder, of.piece)).write_text(slip.text, encoding="utf-8")

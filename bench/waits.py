@@ -19,9 +19,8 @@ from statistics import median
 from bench.figure import Figure
 from bench.release import ROOT, no_slower, with_release
 from bench.verdict import TYPING_S
-from kvlab.course.exercise_interface import mydb
 from kvlab.course.mydb.solutions import solution_text
-from kvlab.course.mydb.task import task
+from kvlab.course.mydb.step import mydb
 from tests.mydb.edits import WRONG, edited
 
 SILENCE_S = 600
@@ -106,7 +105,7 @@ def _kvlab(line: str) -> list[str]:
 
 def milestone_files(chapter: int) -> list[str]:
     """Return our file after each milestone that changes it. The last one is the finished file."""
-    numbers = range(1, len(task(chapter).milestones) + 1)
+    numbers = range(1, len(mydb(chapter).milestones) + 1)
     return [*dict.fromkeys(solution_text(chapter, number) for number in numbers)]
 
 

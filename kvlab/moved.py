@@ -100,6 +100,7 @@ MOVED = {
     "kvlab.course.mistakes": "kvlab.course.pieces.error_hints",
     "kvlab.course.mydb.checkpoints": "kvlab.course.progress.checkpoints",
     "kvlab.course.mydb.starting_file": "kvlab.course.progress.starting_file",
+    "kvlab.course.mydb.step_files": "kvlab.course.mydb.registry",
     "kvlab.course.old_pieces": "kvlab.course.pieces.compat",
     "kvlab.course.older": "kvlab.course.pieces.compat",
     "kvlab.course.one_submission": "kvlab.grade.one_submission",

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import contextlib
+import os
+import re
 import shlex
 import sys
 from collections.abc import Callable, Iterator, Sequence
@@ -10,6 +12,7 @@ from functools import partial
 from pathlib import Path
 
 import click
+from msgspec.structs import replace
 
 from kvlab.cli.options import FILE, current_path
 from kvlab.cli.progress.find_workspace import your_workspace
@@ -18,19 +21,21 @@ from kvlab.cli.progress.start_mydb import opened
 from kvlab.cli.terminal.check_status import showing_progress
 from kvlab.cli.terminal.output import no_piece, not_written, say, show_lines
 from kvlab.course import verdict_json, workspace
-from kvlab.course.exercise_interface import Exercise, ProjectExercise, exercise, scenario_in
+from kvlab.course.catalog import find_exercise
+from kvlab.course.exercise_interface import Exercise
 from kvlab.course.mydb.milestone_text import shows_task
+from kvlab.course.pieces.piece import Piece
 from kvlab.course.progress import checkpoints, current_exercise
-from kvlab.course.progress.starting_file import earlier_text
-from kvlab.course.projects.project import MYDB_STEPS
 from kvlab.course.released_files import checks_named
-from kvlab.course.runner.child_process import check_piece, usable_cores
-from kvlab.course.runner.result_cache import Caching
-from kvlab.course.verdict import PieceVerdict
-from kvlab.course.verdict_text import ROWS, Line, about_cap, rows_of_prints, verdict_lines
+from kvlab.course.runner.child_process import check_piece
+from kvlab.course.runner.job import Caching, CheckOptions
+from kvlab.course.runner.watcher import interactive_options
+from kvlab.course.verdict import Verdict
+from kvlab.course.verdict_text import ROWS, Layout, Line, about_cap, rows_of_prints, verdict_lines
 from kvlab.errors import KvlabError, UserError
 from kvlab.explain.text.report import TO_PLAY, report_size
 from kvlab.script.debugger import KEYS, Quit
+from kvlab.text.script_words import quoted
 from kvlab.text.textfile import pinned, read_text
 from kvlab.text.wrapping import short_path, width, with_command
 
@@ -106,7 +111,7 @@ def check_command(
         raise click.UsageError("--json is for a program. To watch with a program, use --plain")
     try:
         mine, of, path = _to_check(chapter, piece)
-        if play and not has_a_board(of):
+        if play and not of.has_board:
             raise UserError(
                 f"only mydb, projects and cases play on a board, and this is {of.label}. Leave out --play"
             )
@@ -115,36 +120,20 @@ def check_command(
         only = tuple(checks_named(of, only))
         again = _command(of, chapter, piece)
         columns, rows = report_size()  # the next command takes the last row
-        lines_of = partial(
-            verdict_lines,
-            again=again,
-            whole=whole,
-            columns=width(),
-            piece=str(piece or ""),
-            rows=rows - 1,
-            report_columns=columns,
-        )
+        layout = Layout(whole=whole, columns=width(), rows=rows - 1, report_columns=columns)
+        lines_of = partial(verdict_lines, again=again, layout=layout, piece=str(piece or ""))
         if debugged and reported:
             raise UserError("a run with --pdb is never a grade. Leave out --json, --junit and --gradescope")
         if debugged and play:
             raise UserError("--pdb and --play are two debuggers. Leave out one of them")
+        options = replace(interactive_options(mine, of), seed=seed, only=only, run_all=whole or reported)
         if debugged:
-            sys.exit(0 if _debug(of, path, seed, only, whole, earlier_text(mine, of), lines_of) else 1)
-        is_autograded = bool(junit or gradescope)
+            sys.exit(0 if _debug(of, path, options, lines_of) else 1)
+        options = replace(options, caching=_caching(is_reported=reported, play=play))
+        if junit or gradescope:  # the optional milestone's time would count against the limit of a grade
+            options = replace(options, run_optional=False, cores=1)
         with showing_progress(of, partial(_before_the_trace, lines_of)) as report:
-            verdict = check_piece(
-                of,
-                path,
-                seed=seed,
-                only=only,
-                whole=whole or reported,
-                report=report,
-                earlier=earlier_text(mine, of),
-                checkpoint=checkpoints.load(mine, of),
-                optional=not is_autograded,  # its time would count against the limit of a grade
-                cores=1 if is_autograded else usable_cores(),
-                caching=_caching(is_reported=reported, play=play),
-            )
+            verdict = check_piece(of, path, options, report=report)
         of_the_starter, is_fit = _proofread(of, seed) if piece and not only else ([], True)
     except KvlabError as error:
         say(f"kvlab check: {error}", err=True)
@@ -163,7 +152,7 @@ def check_command(
     if as_json:
         click.echo(verdict_json.as_json(verdict))
     else:
-        if isinstance(of, ProjectExercise) and not whole and (cap := about_cap(verdict)):
+        if of.is_design and not whole and (cap := about_cap(verdict)):
             say(f"{cap}\n")  # above the report, which needs all rows of the screen
         show_lines(_with_the_way_on(lines_of(verdict), of, verdict, progress))
     for sentence in of_the_starter:
@@ -196,25 +185,21 @@ def _options(only: Sequence[str], seed: int) -> list[str]:
 
 
 def _with_the_way_on(
-    lines: list[Line], of: Exercise, verdict: PieceVerdict, progress: workspace.Workspace | None
+    lines: list[Line], of: Exercise, verdict: Verdict, progress: workspace.Workspace | None
 ) -> list[Line]:
     if progress is None or not verdict.passed:
         return lines
     return [*lines, ("", ""), *after_pass(progress, of, width())]
 
 
-def has_a_board(of: Exercise) -> bool:
-    return isinstance(of, ProjectExercise)
-
-
-def way_to_the_board(of: Exercise, verdict: PieceVerdict) -> str:
+def way_to_the_board(of: Exercise, verdict: Verdict) -> str:
     """Return the words before the command with --play. "": it would show nothing."""
-    if not has_a_board(of):
+    if not of.has_board:
         return ""
-    if verdict.passed and of.key in MYDB_STEPS:
+    if verdict.passed and of.milestones:
         return "To watch the bad day end well:" if any(check.scenario for check in verdict.checks) else ""
     if verdict.passed:
-        return "Try your attack on your repair:" if isinstance(of, ProjectExercise) and of.has_level else ""
+        return "Try your attack on your repair:" if of.has_level else ""
     return TO_PLAY if verdict.first is not None and verdict.first.has_a_run else ""
 
 
@@ -230,12 +215,12 @@ def _to_check(chapter: str | None, piece: Path | None) -> tuple[workspace.Worksp
         )
     if not piece.is_file():
         raise UserError(f"there is no file {piece}")
-    return None, exercise(current_exercise.resolved(chapter)), piece.resolve()
+    return None, find_exercise(current_exercise.resolved(chapter)), piece.resolve()
 
 
 def _proofread(of: Exercise, seed: int) -> tuple[list[str], bool]:
     """For a teacher's case, say whether its starter fails and its level can be won. Also return that."""
-    if not (isinstance(of, ProjectExercise) and of.is_teachers and of.project.starter):
+    if not (of.is_teachers and of.needs_repair):
         return [], True
     from kvlab.game.validate_case import proofread  # a student's check doesn't wait for the game's imports
 
@@ -249,10 +234,10 @@ def _command(of: Exercise, chapter: str | None, piece: Path | None) -> str:
 
 
 def _offer_failure(
-    mine: workspace.Workspace | None, of: Exercise, verdict: PieceVerdict, quiet: bool, whole: bool
+    mine: workspace.Workspace | None, of: Exercise, verdict: Verdict, quiet: bool, whole: bool
 ) -> None:
     """Save the run of the first failure, and say how to watch it."""
-    if mine is not None or (isinstance(of, ProjectExercise) and not quiet):
+    if mine is not None or (of.is_design and not quiet):
         run = saved_failure(of, verdict, mine.folder if mine else Path())
         has_a_next_command = bool(way_to_the_board(of, verdict))
         if run and not quiet and (whole or not has_a_next_command):
@@ -260,22 +245,28 @@ def _offer_failure(
             click.echo(with_command(f"To {verb} the first failure:", run))
 
 
-def saved_failure(of: Exercise, verdict: PieceVerdict, folder: Path) -> str:
+def saved_failure(of: Exercise, verdict: Verdict, folder: Path) -> str:
     """Save the run of the first failure, and return the command that plays it. "" if there is none."""
     first = verdict.first
     if first is None or first.failure is None or not (text := first.failure.scenario):
         return ""
     (folder := folder / "failures").mkdir(exist_ok=True)
-    if isinstance(of, ProjectExercise):
-        begin, text, mine = of.module, scenario_in(folder, text, Path(verdict.piece)), ""
+    if of.is_design:
+        begin, text, mine = of.module, _with_relative_stage(folder, text, Path(verdict.piece)), ""
     else:
-        begin, mine = f"{of.number:02}", " --mine"
+        begin, mine = f"{of.key:02}", " --mine"
     file = folder / f"{begin}_{_short(first.name)}.scenario"
     file.write_text(text, encoding="utf-8")
     return f"kvlab run {shlex.quote(str(short_path(file)))} --world sim{mine}"
 
 
-def _before_the_trace(lines_of: Callable[..., list[Line]], verdict: PieceVerdict) -> list[Line]:
+def _with_relative_stage(folder: Path, scenario: str, piece: Path) -> str:
+    """Return the run of a project's failed check as a file in this folder, from which it finds the piece."""
+    stage = f"cluster stage={quoted(os.path.relpath(piece, folder.resolve()))}"
+    return re.sub(r'(?m)^cluster stage=("(?:[^"\\]|\\.)*"|\S+)', lambda _: stage, scenario, count=1)
+
+
+def _before_the_trace(lines_of: Callable[..., list[Line]], verdict: Verdict) -> list[Line]:
     """Make room for the whole report, so the terminal scrolls now, and not while you read."""
     lines = lines_of(verdict, tracing=True)
     columns, rows = report_size()
@@ -291,39 +282,31 @@ def _caching(*, is_reported: bool, play: bool) -> Caching:
 
 
 def _debug(
-    of: Exercise,
-    path: Path,
-    seed: int,
-    only: Sequence[str],
-    whole: bool,
-    earlier: str,
-    lines_of: Callable[[PieceVerdict], list[Line]],
+    of: Exercise, path: Path, options: CheckOptions, lines_of: Callable[[Verdict], list[Line]]
 ) -> bool:
     """Show the verdict, and let the reader step through their code. Return whether all checks passed."""
     from kvlab.course.runner.debug_process import debug_design  # both are slow to import
     from kvlab.course.runner.debugging import debug
 
-    def show(verdict: PieceVerdict) -> None:
+    def show(verdict: Verdict) -> None:
         show_lines(lines_of(verdict))
         say(f"\nNow with the debugger. {KEYS}\n", bold=True)
 
     passed = False
-    if isinstance(of, ProjectExercise):
+    if isinstance(of, Piece):
+        with contextlib.suppress(Quit):
+            passed = debug(of, path, options.seed, options.only, show).passed
+    else:
         with pinned(filter(Path.is_file, [path])):  # you may save the file while the debugger waits
             # Here a breakpoint does nothing, but in the other commands it fails a check.
             may_stop = any(word in read_text(path) for word in ("breakpoint", "pdb"))
             caching = Caching.OFF if may_stop else Caching.REUSE
+            options = replace(options, checkpoint=None, skips_breakpoints=True, caching=caching)
             with showing_progress(of) as report:
-                verdict = check_piece(
-                    of, path, seed=seed, only=only, whole=whole, report=report, earlier=earlier,
-                    skips_breakpoints=True, cores=usable_cores(), caching=caching,
-                )  # fmt: skip
+                verdict = check_piece(of, path, options, report=report)
             show_lines(lines_of(verdict))
             debug_design(of, verdict)
         passed = verdict.passed
-    else:
-        with contextlib.suppress(Quit):
-            passed = debug(of, path, seed, only, show).passed
     say(f"\nA run with --pdb isn't noted in your progress. `kvlab check {of.key}` does that.")
     return passed
 

@@ -9,8 +9,9 @@ import click
 
 from kvlab.cli.options import FOLDER
 from kvlab.cli.terminal.output import say
+from kvlab.course.catalog import find_exercise, our_keys
+from kvlab.course.mydb.registry import MYDB
 from kvlab.course.pieces import loader
-from kvlab.course.projects.project import MYDB
 from kvlab.errors import UserError
 from kvlab.grade.exams.generate import write_exam
 
@@ -52,8 +53,8 @@ def _chapter_numbers(typed: str) -> list[int]:
         return [int(name)]
     if name == "mydb":
         return list(range(1, len(MYDB) + 1))
-    if name in MYDB:
-        return [MYDB.index(name) + 1]
+    if name in our_keys() and (number := find_exercise(name).build_chapter):
+        return [number]
     raise UserError(
         f"there are no exam questions for {typed}. Give the number of a chapter, {MYDB[0]} to {MYDB[-1]}, "
         "or mydb for all of these"

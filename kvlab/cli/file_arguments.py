@@ -17,7 +17,7 @@ def course_file(typed: str) -> str:
     if not typed.startswith(("chapters/", "cases/", "projects/")) or os.path.lexists(typed):
         return typed
     # Only now: most commands don't wait for the course's imports.
-    from kvlab.course.exercise_interface import exercises
+    from kvlab.course.catalog import exercises
     from kvlab.course.progress import user_state
     from kvlab.script.find_demos import chapters_folder
 

@@ -27,7 +27,7 @@ from kvlab.cli.options import FOLDER
 from kvlab.cli.terminal.output import say
 from kvlab.course.chapters import chapters
 from kvlab.course.exercise_interface import Exercise
-from kvlab.course.projects.project import MYDB
+from kvlab.course.mydb.registry import MYDB
 from kvlab.course.verdict import Check, Key
 from kvlab.course.workspace import free_name
 from kvlab.errors import KvlabError, UserError, listed

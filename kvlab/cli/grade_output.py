@@ -14,7 +14,8 @@ from rich.console import Console
 from rich.progress import BarColumn, Progress, TextColumn, TimeRemainingColumn
 
 from kvlab.cli.terminal.output import say
-from kvlab.course.exercise_interface import Exercise, label, short_label
+from kvlab.course.catalog import label, short_label
+from kvlab.course.exercise_interface import Exercise
 from kvlab.course.verdict import Key
 from kvlab.course.verdict_json import problem
 from kvlab.grade import corrections

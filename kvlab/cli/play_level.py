@@ -19,11 +19,10 @@ from kvlab.cli.progress.find_workspace import reader_in, your_workspace
 from kvlab.cli.progress.next_step import way_back, way_lines
 from kvlab.cli.terminal.output import say, show_lines
 from kvlab.config import ClusterConfig
-from kvlab.course.chapters import Chapter
 from kvlab.course.curriculum import Step
-from kvlab.course.exercise_interface import Exercise, ProjectExercise
-from kvlab.course.projects.project import MYDB_STEPS
-from kvlab.course.verdict import Check, PieceVerdict
+from kvlab.course.design_exercise import DesignExercise
+from kvlab.course.exercise_interface import Exercise
+from kvlab.course.verdict import Check, Verdict
 from kvlab.course.workspace import Workspace
 from kvlab.debugger.recorded_run import check_to_play
 from kvlab.errors import KvlabError, UserError
@@ -89,8 +88,8 @@ def play_with_yours(
     of: Exercise, mine: Workspace | None, piece: Path | None, *, plain: bool, ascii_only: bool, second: bool
 ) -> bool:
     """Play on this file, or else on those of your folder. Returns whether you have won. Raises UserError."""
-    if isinstance(of, Chapter):
-        yours = OwnFiles(pieces=mine_of(of.number, piece is None, piece))
+    if not of.is_design:
+        yours = OwnFiles(pieces=mine_of(int(of.key), piece is None, piece))
     else:
         if piece is None:
             piece = (mine or your_workspace()).piece(of)
@@ -104,17 +103,17 @@ def play_with_yours(
 def play_verdict(
     of: Exercise,
     mine: Workspace | None,
-    verdict: PieceVerdict,
+    verdict: Verdict,
     *,
     plain: bool,
     ascii_only: bool,
     only: Sequence[str] = (),
-) -> PieceVerdict:
+) -> Verdict:
     """Debug the first failure. If all checks pass, show the bad day, or your attack on a case.
 
     Each save is checked again, with `only` these checks if there are any. Returns the last verdict.
     """
-    assert isinstance(of, ProjectExercise)
+    assert isinstance(of, DesignExercise)
     check, piece = check_to_play(verdict), Path(verdict.piece)
     if check is None and not verdict.passed:
         say("This failure has no run to watch. Fix it, and try again.")
@@ -136,7 +135,7 @@ def play_verdict(
             checker=checker,
         )
     elif check is None:
-        to_do = " Leave out --only to see the bad day." if of.key in MYDB_STEPS else ""
+        to_do = " Leave out --only to see the bad day." if of.milestones else ""
         say(f"These checks pass, and have no run to watch.{to_do}")
     else:
         recheck = checker.recheck(lambda check: player.load(text_in(piece), check))

@@ -16,12 +16,15 @@ from kvlab.cli.progress.find_workspace import reader_in, your_workspace
 from kvlab.cli.progress.next_step import way_after
 from kvlab.cli.terminal.output import no_piece, say, show_lines, styled
 from kvlab.course.breaking import Became, Broken, report_lines
-from kvlab.course.exercise_interface import Exercise, ProjectExercise, chapter_with, exercise
+from kvlab.course.catalog import find_chapter, find_exercise
+from kvlab.course.chapters import Chapter
+from kvlab.course.curriculum import Step, Stop, Track
+from kvlab.course.exercise_interface import Exercise
 from kvlab.course.measuring import as_csv, as_lines, explained, measured
 from kvlab.course.mydb.mutation.question import COUNT as FILE_QUESTIONS
+from kvlab.course.mydb.registry import MYDB
 from kvlab.course.predict import Answered, Question, ask_all, questions, recalled, with_answers
 from kvlab.course.progress import current_exercise, user_state
-from kvlab.course.projects.project import MYDB
 from kvlab.course.workspace import Workspace
 from kvlab.errors import KvlabError, UserError
 from kvlab.script.parse import ScriptError, parse
@@ -64,12 +67,12 @@ def predict_command(chapter: str, answers: str | None, about_mine: bool, seed: i
         sys.exit(0 if _predict_mine(chapter, answers, seed or 1) else 1)
     if seed is not None:
         raise click.UsageError("--seed is for the questions about your own file. Add --mine")
-    if (key := exercise(current_exercise.resolved(chapter)).key) in MYDB:
+    if (named := find_exercise(current_exercise.resolved(chapter))).has_file_questions:
         raise UserError(
             f"for questions about your file, add --mine. For those of the chapter, type "
-            f"`kvlab predict {MYDB.index(str(key)) + 1}`"
+            f"`kvlab predict {named.build_chapter}`"
         )
-    of = chapter_with("questions", current_exercise.resolved(chapter))
+    of = find_chapter(current_exercise.resolved(chapter), "questions")
     file = of.file("predict.scenario")
     scenario = read_scenario(file)
     given = _choices(answers, questions(scenario))
@@ -116,10 +119,10 @@ def predict_command(chapter: str, answers: str | None, about_mine: bool, seed: i
 def _predict_mine(typed: str, answers: str | None, seed: int) -> bool:
     from kvlab.cli.predict_mine import predict_mine  # other commands don't wait for its imports
 
-    of = exercise(current_exercise.resolved(typed))
-    if isinstance(of.key, int) and of.key <= len(MYDB):
-        of = exercise(MYDB[of.key - 1])
-    if of.key not in MYDB:
+    of = find_exercise(current_exercise.resolved(typed))
+    if of.build_chapter is not None:
+        of = find_exercise(Stop(of.build_chapter, Step.BUILD).key_on(Track.MYDB))
+    if not of.has_file_questions:
         raise UserError(f"--mine asks about your file of {MYDB[0]} to {MYDB[-1]}, and not of {of.label}")
     words = _words(answers, FILE_QUESTIONS) if answers is not None else None
 
@@ -237,14 +240,14 @@ def break_command(
         _report(of, tried, file)
     if has_won and mine is not None:
         mine.note(of.key, "break", file.name)
-        if not as_json and not isinstance(of, ProjectExercise):
+        if not as_json and of.breaks:
             show_lines(way_after(mine, of.key, "break"))
     sys.exit(0 if has_won else 1)
 
 
 def _to_break(chapter: str) -> Exercise:
-    of = exercise(typed := current_exercise.resolved(chapter))
-    return of if of.has_level else chapter_with("promise to break", typed)
+    of = find_exercise(typed := current_exercise.resolved(chapter))
+    return of if of.has_level else find_chapter(typed, "promise to break")
 
 
 def _scenario_of(of: Exercise, file: Path | None, mine: Workspace | None) -> Path:
@@ -259,7 +262,7 @@ def _scenario_of(of: Exercise, file: Path | None, mine: Workspace | None) -> Pat
         game = f". Or play it as a game: {play}" if of.has_level else ""
         raise UserError(f"which scenario? {how}{game}")
     saved = mine.existing_folder(of) / "break.scenario"
-    if isinstance(of, ProjectExercise) and not saved.exists():
+    if not of.breaks and not saved.exists():
         raise UserError(f"you have no saved win of {of.label} yet. Type {play}")
     return short_path(saved)
 
@@ -268,7 +271,7 @@ def _judged(of: Exercise, file: Path) -> Broken:
     from kvlab.game.level import level_of  # as above
     from kvlab.game.saved.verify import judge_scenario, replayed
 
-    if not isinstance(of, ProjectExercise):
+    if isinstance(of, Chapter):
         return judge_scenario(of, read_scenario(file))
     return replayed(level_of(of), parse(read_source(file), str(file)))
 
@@ -276,7 +279,7 @@ def _judged(of: Exercise, file: Path) -> Broken:
 def _report(of: Exercise, tried: Broken, file: Path) -> None:
     show_lines(report_lines(of, tried, width()))
     run = f"kvlab run {shlex.quote(str(file))} --world sim"
-    if not isinstance(of, ProjectExercise):
+    if of.breaks:
         click.echo("\n" + with_command("To watch it:", run))
         if tried.became is not Became.BROKEN:
             click.echo("All commands: kvlab run --help")
@@ -296,7 +299,7 @@ def measure_command(chapter: str, csv_file: Path | None, quick: bool) -> None:
 
     You get a table, a plot and a CSV file.
     """
-    of = chapter_with("experiment", current_exercise.resolved(chapter))
+    of = find_chapter(current_exercise.resolved(chapter), "experiment")
     if (mine := _mine()) is not None:
         csv_file = csv_file or mine.existing_folder(of) / "measure.csv"
     for line in explained(of, width()):

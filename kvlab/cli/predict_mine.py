@@ -22,11 +22,11 @@ from kvlab.course.mydb.mutation.question import (
     MutantQuestion,
     Wanted,
 )
-from kvlab.course.mydb.task import task_named
+from kvlab.course.mydb.step import mydb_step
 from kvlab.course.progress.starting_file import earlier_text
 from kvlab.course.runner.child_process import GraderProcess, check_piece, usable_cores
+from kvlab.course.runner.job import Caching, CheckOptions
 from kvlab.course.runner.question_process import search_in_a_process
-from kvlab.course.runner.result_cache import Caching
 from kvlab.course.workspace import Workspace
 from kvlab.debugger.source_file import saved_as
 from kvlab.errors import UserError
@@ -59,12 +59,11 @@ def predict_mine(of: Exercise, mine: Workspace, seed: int, choose: Choose) -> bo
 
 def _failed_milestones(of: Exercise, piece: Path, earlier: str) -> tuple[str, ...]:
     say(f"Checking {piece.name} ...", err=True)
-    verdict = check_piece(
-        of, piece, whole=False, earlier=earlier, cores=usable_cores(), caching=Caching.REUSE
-    )
-    if not verdict.milestones:
+    options = CheckOptions(run_all=False, previous_text=earlier, cores=usable_cores(), caching=Caching.REUSE)
+    verdict = check_piece(of, piece, options)
+    if not verdict.progress.milestones:
         raise UserError(f"no check can run on {piece.name}. `kvlab check {of.key}` says why")
-    return tuple(one.name for one in verdict.milestones if not one.passed)
+    return tuple(one.name for one in verdict.progress.milestones if not one.passed)
 
 
 def _questions(of: Exercise, text: str, wanted: Wanted) -> Generator[ChoiceQuestion, None, None]:
@@ -86,7 +85,7 @@ def _questions(of: Exercise, text: str, wanted: Wanted) -> Generator[ChoiceQuest
     yield from found.questions[len(first.questions) :]
     if found.missing:
         say(f"\n{found.shortage} {found.error}".rstrip())
-        yield from usual_questions(task_named(str(of.key)).chapter, found.missing)
+        yield from usual_questions(mydb_step(str(of.key)).chapter, found.missing)
 
 
 def _show(number: int, question: ChoiceQuestion) -> None:

@@ -21,16 +21,16 @@ from kvlab.cli.progress.start_mydb import origin_and_choice
 from kvlab.cli.terminal import check_status, keyboard
 from kvlab.cli.terminal.output import no_piece, say, show_lines
 from kvlab.cli.workspace_commands import show_fitting_hint, show_hint, solution_command
+from kvlab.course.catalog import find_exercise
 from kvlab.course.curriculum import PIECE_SECTION, TRACK, Step, Stop, Way, stop_of, stop_of_code
-from kvlab.course.exercise_interface import LETTER, Exercise, ProjectExercise, exercise
+from kvlab.course.design_exercise import LETTER
+from kvlab.course.exercise_interface import Exercise
 from kvlab.course.mydb.milestone_text import current_milestone, shows_task, task_lines
-from kvlab.course.mydb.task import Task
 from kvlab.course.progress import current_exercise, starting_file
-from kvlab.course.projects.project import MYDB_STEPS
-from kvlab.course.runner.result_cache import Caching
+from kvlab.course.runner.job import Caching
 from kvlab.course.runner.watcher import LOOK_S, PieceWatcher
-from kvlab.course.verdict import CheckOutcome, CheckStatus, PieceVerdict
-from kvlab.course.verdict_text import ROWS, Line, colored, rows_of_prints, verdict_lines
+from kvlab.course.verdict import CheckOutcome, CheckStatus, Verdict
+from kvlab.course.verdict_text import ROWS, Layout, Line, colored, rows_of_prints, verdict_lines
 from kvlab.course.workspace import Workspace
 from kvlab.errors import listed
 from kvlab.explain.text.report import report_size
@@ -45,7 +45,7 @@ class Progress(msgspec.Struct, frozen=True):
     """How far the reader is in an exercise."""
 
     chapter: Exercise
-    verdict: PieceVerdict
+    verdict: Verdict
     way: Way | None
     """The way on from this step. A project is no step."""
     done: Sequence[int] = ()
@@ -63,21 +63,13 @@ class Progress(msgspec.Struct, frozen=True):
     """What follows a pass."""
 
     @property
-    def is_mydb(self) -> bool:
-        return self.chapter.key in MYDB_STEPS
-
-    @property
     def untouched(self) -> bool:
         """Return whether the reader hasn't written anything yet."""
-        if self.is_mydb:
+        if self.chapter.starts_as_copy:
             return self.is_starter and not self.verdict.passed
         return {check.outcome for check in self.verdict.checks} - {CheckOutcome.NOT_TRIED} == {
             CheckOutcome.TO_DO
         }
-
-    @property
-    def is_project(self) -> bool:
-        return isinstance(self.chapter, ProjectExercise)
 
     @property
     def keys(self) -> Mapping[str, str]:
@@ -86,18 +78,18 @@ class Progress(msgspec.Struct, frozen=True):
         if way_to_the_board(self.chapter, self.verdict):
             keys["p"] = "play"
         if self.verdict.passed:
-            if self.is_mydb or not self.is_project:
+            if self.chapter.solution_file:
                 keys["s"] = "our solution"
             if current_milestone(self.verdict):  # the optional one
                 keys["h"] = "tip"
-        elif self.is_mydb:
+        elif self.chapter.milestones:
             keys |= {"enter": "again", "t": "task"} | self._milestone_keys()
         elif self.chapter.hints:
             keys["h"] = "a tip"
         if self.verdict.stopped_early and not self.untouched:
-            keys["a"] = "all" if self.is_mydb else "try all checks"
+            keys["a"] = "all" if self.chapter.milestones else "try all checks"
         elif len(self.verdict.failures) > 1 and not self.untouched:
-            keys["a"] = "all" if self.is_mydb else "show all failures"
+            keys["a"] = "all" if self.chapter.milestones else "show all failures"
         return {**keys, "q": "quit"}
 
     def _milestone_keys(self) -> dict[str, str]:
@@ -129,7 +121,7 @@ class Progress(msgspec.Struct, frozen=True):
         if self.way is not None and not self.way.is_done:
             yield self.way.sentence, "bold"
             rows -= 1
-        if self.untouched and self.is_mydb:
+        if self.untouched and self.chapter.starts_as_copy:
             edit = f"Edit {short_path(file)}. Each save is checked."
             intro = colored(wrapped(self.origin, columns=columns)) + colored(
                 wrapped(edit, columns=columns), "bold"
@@ -140,7 +132,7 @@ class Progress(msgspec.Struct, frozen=True):
             begins = (
                 "No check passes yet, because you haven't written anything. That's where everyone starts."
             )
-            if self.done and not self.is_project:
+            if self.done and not self.chapter.is_design:
                 chapters = f"chapter{'s' * (len(self.done) > 1)} {listed(map(str, self.done))}"
                 begins = f"Your code for {chapters} passes. For this one, you haven't written anything yet."
             yield from colored(wrapped(begins, columns=columns))
@@ -156,24 +148,18 @@ class Progress(msgspec.Struct, frozen=True):
             yield from intro
             rows -= len(intro)
         again = f"kvlab check {self.chapter.key}"
-        yield from verdict_lines(
-            self.verdict,
-            again,
-            whole=whole,
-            folded=folded,
-            columns=columns,
-            rows=rows,
-            report_columns=self.report_columns,
-            tracing=self.is_tracing,
+        layout = Layout(
+            whole=whole, folded=folded, columns=columns, rows=rows, report_columns=self.report_columns
         )
+        yield from verdict_lines(self.verdict, again, layout, tracing=self.is_tracing)
         yield from self._end(columns)
 
     def _task_next_to(self, file: Path) -> str:
         """Say where the task of a piece or a project is."""
-        if isinstance(self.chapter, ProjectExercise):
+        if self.chapter.task_markdown():
             return str(short_path(file.with_name(LETTER)))
         lesson, further = file.with_name("lesson.md"), file.with_name("further.md")
-        if not Stop(self.chapter.number, Step.BUILD).has_tracks:
+        if not Stop(int(self.chapter.key), Step.BUILD).has_tracks:
             return str(short_path(lesson))
         # Up to 0.9.0, a workspace had only the lesson, and that had the section.
         return f'"{PIECE_SECTION}" in {short_path(further if further.is_file() else lesson)}'
@@ -255,7 +241,7 @@ def _next_code(mine: Workspace, stop: Stop | None) -> Exercise | None:
         if stop.has_tracks and not ask_once(mine):
             return None
         if stop.step in (Step.BUILD, Step.REPAIR):
-            return exercise(stop.key_on(mine.track()))
+            return find_exercise(stop.key_on(mine.track()))
         stop = _without_code(you, stop)
     return None
 
@@ -279,7 +265,7 @@ def _without_code(you: Reader, stop: Stop) -> Stop | None:
     else:
         from kvlab.cli.play_level import play_level  # a check doesn't wait for the game's imports
 
-        play_level(exercise(stop.key), you.mine, plain=False, ascii_only=False)
+        play_level(find_exercise(stop.key), you.mine, plain=False, ascii_only=False)
         you.look()
     return you.way().on
 
@@ -325,13 +311,14 @@ def _watch(watcher: PieceWatcher) -> Stop | None:
 
             play_verdict(watcher.chapter, watcher.workspace, now.verdict, plain=False, ascii_only=False)
             _show(now, watcher.piece)
-        elif key == "t" and isinstance(now.chapter, ProjectExercise):
+        elif key == "t" and (task := now.chapter.task_markdown()):
             from kvlab.cli.terminal.pager import show_markdown  # a check doesn't wait for rich
 
-            show_markdown(now.chapter.letter)
+            show_markdown(task)
             show_lines([("", ""), now.keys_line])
         elif key == "w":
-            now = replace(now, verdict=replace(now.verdict, is_begun=True))
+            begun = replace(now.verdict.progress, is_begun=True)
+            now = replace(now, verdict=replace(now.verdict, progress=begun))
             _show(now, watcher.piece)
         elif key == "a":
             now = _checked(watcher, whole=True)
@@ -348,8 +335,8 @@ def _show_text(key: str, mine: Workspace, now: Progress) -> None:
     of, milestone = now.chapter, current_milestone(now.verdict)
     if key == "e" and milestone:
         show_lines([("", ""), *task_lines(milestone, "Milestone", width())])
-    elif key == "h" and milestone and isinstance(of, ProjectExercise) and isinstance(of.project, Task):
-        show_hint(mine, of, of.project.tips(milestone.name), milestone, key=key)
+    elif key == "h" and milestone:
+        show_hint(mine, of, of.milestone_hints(milestone.name), milestone, key=key)
     elif key == "h":
         show_fitting_hint(mine, of, key=key)
     else:
@@ -399,7 +386,7 @@ def _checked(
     now = _progress(watcher, verdict)
     if verdict.passed:
         now = replace(now, ending=after_pass(watcher.workspace, of, width()))
-    if now.is_project:
+    if now.chapter.is_design:
         now = replace(now, replay=saved_failure(of, verdict, watcher.workspace.folder))
     if meanwhile.shows_a_tip:
         show_lines([("", ""), ("The report is ready. Press w to read it.", "bold"), now.keys_line])
@@ -408,17 +395,17 @@ def _checked(
     return now
 
 
-def _progress(watcher: PieceWatcher, verdict: PieceVerdict) -> Progress:
+def _progress(watcher: PieceWatcher, verdict: Verdict) -> Progress:
     mine, of = watcher.workspace, watcher.chapter
     you = Reader(mine)
     here = stop_of(of.key, "build", you.noted)
     way = None if here is None else replace(you.way(here), is_done=verdict.passed)
     if not verdict.passed and stop_of_code(of.key, you.noted) is None:
         way = None  # code of the other track is no step that waits for you
-    if not isinstance(of, ProjectExercise):
+    if not of.is_design:
         return Progress(of, verdict, way, mine.built())
-    now = Progress(of, verdict, way, is_starter=bool(of.project.starter) and not mine.has_begun(of))
-    return replace(now, origin=origin_and_choice(mine, of)) if now.is_mydb else now
+    now = Progress(of, verdict, way, is_starter=bool(of.starter_file) and not mine.has_begun(of))
+    return replace(now, origin=origin_and_choice(mine, of)) if of.starts_as_copy else now
 
 
 def _screen(now: Progress, piece: Path, *, whole: bool = False) -> list[Line]:

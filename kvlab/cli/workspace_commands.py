@@ -6,7 +6,7 @@ import contextlib
 import shlex
 import shutil
 import sys
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
 import click
@@ -19,23 +19,18 @@ from kvlab.cli.progress.start_mydb import opened, origin_and_choice
 from kvlab.cli.terminal.check_status import showing_progress
 from kvlab.cli.terminal.output import no_piece, say, show_lines
 from kvlab.course import workspace
-from kvlab.course.chapters import ExerciseHint, chapters
+from kvlab.course.catalog import exercises, find_exercise, missing_feature_error
+from kvlab.course.chapters import chapters
 from kvlab.course.curriculum import Step, Stop, Track
-from kvlab.course.exercise_interface import (
-    Exercise,
-    ProjectExercise,
-    chapter_with,
-    exercise,
-    exercises,
-)
+from kvlab.course.exercise_interface import Exercise, ExerciseHint, Milestone
 from kvlab.course.mydb.milestone_text import task_lines
-from kvlab.course.mydb.task import Milestone, Task
-from kvlab.course.progress import checkpoints, current_exercise, starting_file, user_state
+from kvlab.course.progress import current_exercise, starting_file, user_state
 from kvlab.course.progress.file import PROGRESS
-from kvlab.course.projects.project import CASES, MYDB_STEPS, OURS, find
+from kvlab.course.projects.project import find
+from kvlab.course.projects.registry import CASES, PROJECTS
 from kvlab.course.projects.starters import copied
-from kvlab.course.runner.child_process import check_piece, usable_cores
-from kvlab.course.runner.result_cache import Caching
+from kvlab.course.runner.child_process import check_piece
+from kvlab.course.runner.watcher import interactive_options
 from kvlab.course.workspace import Workspace
 from kvlab.course.workspace_zip import unpack
 from kvlab.design.examples import CHAPTERS, DAYS, EXAMPLES, UNFINISHED, day_text, example
@@ -162,7 +157,7 @@ def show_fitting_hint(mine: Workspace, of: Exercise, *, again: bool = False, key
 def show_hint(
     mine: Workspace,
     of: Exercise,
-    known: list[ExerciseHint],
+    known: Sequence[ExerciseHint],
     milestone: Milestone | None,
     *,
     again: bool = False,
@@ -189,31 +184,22 @@ def show_hint(
         mine.note_hints(of.key, upto, milestone)
     if upto < len(known):
         say(f"Press {key} for the next one." if key else f"`kvlab hint {of.key}` shows the next one.")
-    elif isinstance(of, ProjectExercise) and milestone is None:
+    elif of.solution_file is None:
         say("That was the last tip.")
     else:
         give_up = "" if (of.key, "build") in mine.noted() else " --give-up"
         say(f"That was the last tip. `kvlab solution {of.key}{give_up}` shows our solution.")
 
 
-def _fitting_hints(mine: Workspace, of: Exercise) -> tuple[list[ExerciseHint], Milestone | None]:
+def _fitting_hints(mine: Workspace, of: Exercise) -> tuple[Sequence[ExerciseHint], Milestone | None]:
     """Check the file to find the part that you're stuck in. For mydb, also return the milestone."""
     from kvlab.course.runner import choose_hint  # slow to import
 
-    if isinstance(of, ProjectExercise) and isinstance(of.project, Task):
+    if of.milestones:
         with showing_progress(of) as report:
-            verdict = check_piece(
-                of,
-                mine.piece(of),
-                whole=False,
-                report=report,
-                earlier=starting_file.earlier_text(mine, of),
-                checkpoint=checkpoints.load(mine, of),
-                cores=usable_cores(),
-                caching=Caching.REUSE,
-            )
+            verdict = check_piece(of, mine.piece(of), interactive_options(mine, of), report=report)
         milestone = choose_hint.milestone_to_help_with(verdict)
-        return of.project.tips(milestone.name), milestone
+        return of.milestone_hints(milestone.name), milestone
     if choose_hint.depend_on_verdict(of) and mine.has_begun(of):
         return choose_hint.hints_for(of, check_piece(of, mine.piece(of))), None
     return of.hints, None
@@ -229,7 +215,7 @@ def reset_command(chapter: str, ours: bool) -> None:
     """
     mine = your_workspace()
     of = current_exercise.chosen(mine, chapter)
-    if of.key in MYDB_STEPS:
+    if of.starts_as_copy:
         kept = starting_file.reset(mine, of, ours=ours)
         now = origin_and_choice(mine, of)
     elif ours:
@@ -249,13 +235,13 @@ def solution_command(chapter: str, give_up: bool) -> None:
     For a chapter of your database, such as mydb-5, you see our whole file. For a case, you see what the
     engineers of the real system did.
     """
-    of = exercise(typed := current_exercise.resolved(chapter))
-    if isinstance(of, ProjectExercise) and isinstance(of.project, Task):
-        text = of.project.solution_file.read_text(encoding="utf-8")
-    elif isinstance(of, ProjectExercise) and of.project.after:
-        text = f"{rewrapped(of.project.after)}\n"
+    of = find_exercise(current_exercise.resolved(chapter))
+    if of.solution_file is not None:
+        text = of.solution_file.read_text(encoding="utf-8")
+    elif of.after:
+        text = f"{rewrapped(of.after)}\n"
     else:
-        text = chapter_with("solution", typed).file("solution.py").read_text(encoding="utf-8")
+        raise missing_feature_error(of, "solution")
     mine = your_workspace()
     if (of.key, "build") not in mine.noted():
         if not give_up:
@@ -275,10 +261,10 @@ _NEXT_DAY = {"dictionary": DAYS[0], **dict(zip(UNFINISHED, DAYS, strict=True))}
 @click.command("new")
 @click.argument("file", type=click.Path(path_type=Path))
 @click.option(
-    "--from", "name", type=click.Choice([*_DESIGNS, *_NEXT_DAY, *OURS, *CASES]), default=EXAMPLES[0],
+    "--from", "name", type=click.Choice([*_DESIGNS, *_NEXT_DAY, *PROJECTS, *CASES]), default=EXAMPLES[0],
     metavar="NAME",
     help=f"Start from a design ({', '.join(EXAMPLES)}, dictionary), our database after a chapter "
-    f"({CHAPTERS[0]} to {CHAPTERS[-1]}), a project ({', '.join(OURS)}), or a case, such as {CASES[0]}.  "
+    f"({CHAPTERS[0]} to {CHAPTERS[-1]}), a project ({', '.join(PROJECTS)}), or a case, such as {CASES[0]}.  "
     f"[default: {EXAMPLES[0]}]",
 )  # fmt: skip
 def new_command(file: Path, name: str) -> None:
@@ -295,7 +281,7 @@ def new_command(file: Path, name: str) -> None:
     if file.suffix != source.suffix:
         raise UserError(
             f"{file} wasn't written. The name of a design ends with .py, such as mine.py. That of a project "
-            f"ends with .toml, and needs --from {listed(OURS, 'or')}, or the name of a case"
+            f"ends with .toml, and needs --from {listed(PROJECTS, 'or')}, or the name of a case"
         )
     if file.name == "kvlab.py":
         raise UserError(
@@ -304,7 +290,8 @@ def new_command(file: Path, name: str) -> None:
     if name in _NEXT_DAY:
         _begin_to_grow(file, name)
         return
-    files = copied(source, find(name).named_files, file) if name in CASES else {file: source.read_bytes()}
+    named = () if name in _DESIGNS else find(name).source_files
+    files = copied(source, named, file) if named else {file: source.read_bytes()}
     _write_new(files)
     typed, wrote = shlex.quote(str(file)), listed(map(str, files))
     if name not in _DESIGNS:

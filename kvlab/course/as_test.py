@@ -13,8 +13,9 @@ from typing import Any
 
 import pytest
 
-from kvlab.course.exercise_interface import PROJECT_ENDING, exercise
+from kvlab.course.catalog import find_exercise
 from kvlab.course.projects import workspace_files
+from kvlab.course.projects.registry import PROJECT_ENDING
 from kvlab.course.released_files import checks_named
 from kvlab.course.runner.debugging import run_here
 from kvlab.course.verdict import Key
@@ -30,7 +31,7 @@ def check(chapter: Key, name: str, test_file: str) -> None:
     folder = Path(test_file).resolve().parent
     if str(chapter).endswith(PROJECT_ENDING):
         chapter = str(short_path(workspace_files.project_file(folder) or (folder / str(chapter)).resolve()))
-    of = exercise(chapter)
+    of = find_exercise(chapter)
     piece = folder / of.piece
     with _quitting_ends_pytest():
         verdict = run_here(of, piece, 1, checks_named(of, [name]), limited=not _is_debugged())

@@ -14,7 +14,8 @@ from typing import TypeAlias
 import msgspec
 
 from kvlab.course.chapters import chapter, chapters
-from kvlab.course.projects.project import CASES, GROWS, MYDB
+from kvlab.course.mydb.registry import MYDB, OPTIONAL_STEPS
+from kvlab.course.projects.registry import CASES
 from kvlab.course.verdict import Key
 from kvlab.script.find_demos import chapters_folder
 
@@ -266,12 +267,11 @@ def _leads_on(offered: Way, stop: Stop, word: str) -> bool:
 
 def stop_of(key: Key, word: str, noted: Noted) -> Stop | None:
     """Return the step that a line of the progress file is about. A project's line is about none."""
-    if key in CASES:
-        return _repair(CASES.index(key) + 1, noted)
-    if key == GROWS:
-        return FINALE if word == "build" else None
-    if key in MYDB:
-        return Stop(MYDB.index(key) + 1, Step.BUILD) if WORDS.get(word) is Step.BUILD else None
+    if (named := _stops_by_name().get(key)) is not None:
+        if named.step is Step.REPAIR:
+            return _repair(named.chapter, noted)
+        is_meant = word == "build" if named == FINALE else WORDS.get(word) is Step.BUILD
+        return named if is_meant else None
     for stop in path():
         if stop.chapter != key:
             continue
@@ -279,6 +279,14 @@ def stop_of(key: Key, word: str, noted: Noted) -> Stop | None:
         if is_meant:
             return stop
     return None
+
+
+@cache
+def _stops_by_name() -> dict[Key, Stop]:
+    """Return the step of the path that each case and each step of mydb belongs to."""
+    cases = {name: Stop(number, Step.REPAIR) for number, name in enumerate(CASES, 1)}
+    builds = {name: Stop(number, Step.BUILD) for number, name in enumerate(MYDB, 1)}
+    return dict([*cases.items(), *builds.items(), *((name, FINALE) for name in OPTIONAL_STEPS)])
 
 
 def stop_of_code(key: Key, noted: Noted) -> Stop | None:

@@ -1,251 +1,268 @@
-"""Exercises: what the reader writes one file for, and gets points for. That's a chapter or a project.
+"""Exercise: what the reader writes one file for, and gets points for.
 
-Both have the same attributes, so the workspace, the commands and the grading don't ask which one it is.
+Four types implement it: `Piece`, `MydbStep`, `Case` and `Project`. catalog.py finds them by name, and
+docs/architecture.md compares them in a table. Other code asks an exercise for a capability, such as
+`milestones` or `solution_file`, rather than for its type or its name. A default here says "it has none".
 """
 
 from __future__ import annotations
 
-import os
-import re
-from functools import cache
+from abc import abstractmethod
+from collections.abc import Mapping, Sequence
 from pathlib import Path
+from typing import ClassVar
 
 import msgspec
 
-from kvlab.course.chapters import Chapter, ExerciseHint, chapter, chapters
-from kvlab.course.mydb.task import Task, task
-from kvlab.course.projects import starters
-from kvlab.course.projects.project import CASES, GROWS, MYDB, MYDB_STEPS, OURS, Project, find, projects
-from kvlab.course.verdict import Failure, Key, PieceVerdict, cap_of
-from kvlab.errors import UserError, listed
-from kvlab.text.script_words import quoted
-
-UNLESS_TURNED_OFF = "unless your teacher has turned that rule off"
-PROJECT_ENDING = ".toml"
-LETTER = "letter.md"
-PLAYING = (
-    "You are the network. The game also shows the code, and marks the lines that your move has run, on any "
-    "server. A list below explains what the code uses."
-)
+from kvlab.course.verdict import Checkpoint, Failure, Key, Verdict
 
 
-class ProjectExercise(msgspec.Struct, frozen=True):
-    """A project as an exercise. `Chapter` explains the attributes."""
+class ExerciseHint(msgspec.Struct, frozen=True):
+    """One tip, in Markdown."""
 
-    key: str
-    """The name of one of ours. For a teacher's own project, the name of its file."""
-    project: Project
-    optional = True
-    limit_s = 300.0
+    title: str
+    text: str
+
+
+class Milestone(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """One situation with one idea. If it has an example, the checks have a function with its name."""
+
+    name: str
+    rule: str
+    """What a customer or a server must see."""
+    tips: tuple[str, ...]
+    check: str = ""
+    """The check that it's a part of. Without one, it's optional, and comes last."""
+    example: str = ""
+    """A few rows of plain text. A milestone that asks for nothing new, such as the fuzzer, has none."""
+    api: str = ""
+    """What it needs of kvlab, in Markdown."""
+    lines: tuple[str, ...] = ()
+    """The functions that the last tip shows, if our file needs no change for this milestone."""
+    until: float = 0
+    """The last step that checks it, if a later one covers it better or gives it up. 0: as its check."""
+
+
+class Break(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """The promise that the reader's scenario should break, and the conditions."""
+
+    guarantee: str
+    cluster: str = ""
+    """The settings that the scenario must have, written as for `cluster`."""
+    forbids: tuple[str, ...] = ()
+    """Commands whose harm must not happen, by whichever command (course/breaking/rules.py)."""
+    by_reading: bool = False
+    """One read is enough to prove it (lost writes, siblings). If False, the end of the run decides."""
+    keeps_a_copy: bool = False
+    """A node must still have the write when a read misses it."""
+
+
+class Exercise:
+    """The protocol of all exercises. It has no fields of its own, so a msgspec.Struct can inherit it."""
+
+    __slots__ = ()
+
+    # -- what each exercise has ------------------------------------------------------------------
+
+    title: str
+    piece: str
+    """The name of the file that the reader writes."""
+    optional: bool = True
+    """The book is complete without it, so a teacher must name it to grade it."""
+    is_teachers: bool = False
+    """It comes from a teacher's file, so neither kvlab nor its site has it."""
+    verdict_type: ClassVar[type[Verdict]]
+    limit_s: ClassVar[float]
+    """The most seconds of CPU time for all checks."""
+    check_prefix: ClassVar[str] = ""
+    """What the name of each check begins with. A reader may leave it out."""
 
     @property
-    def name(self) -> str:
-        return self.key.removesuffix(PROJECT_ENDING)
+    @abstractmethod
+    def key(self) -> Key:
+        """Return its identifier in commands, progress files and reports, such as 3 or "mydb-3"."""
 
     @property
+    def found_by(self) -> Key:
+        """Return the argument of `find_exercise` that finds it from any process and folder."""
+        return self.key
+
+    @property
+    @abstractmethod
     def label(self) -> str:
-        return label(self.key)
+        """Return its name in a sentence, such as "chapter 3" or "case zombie"."""
 
     @property
-    def title(self) -> str:
-        return self.project.title
+    @abstractmethod
+    def place(self) -> str:
+        """Return the path of its folder, relative to a workspace."""
 
     @property
     def module(self) -> str:
+        """Return the name of the reader's file without `.py`."""
         return Path(self.piece).stem
 
     @property
-    def piece(self) -> str:
-        return self.project.piece
-
-    @property
     def tests(self) -> str:
+        """Return the name of the file in a workspace that has the checks as tests of pytest."""
         return f"test_{self.piece}"
 
     @property
-    def place(self) -> str:
-        if self.key in MYDB_STEPS:
-            return f"mydb/{self.name}"
-        return f"cases/{self.name}" if self.key in CASES else f"projects/{self.name}"
-
-    @property
-    def is_teachers(self) -> bool:
-        return self.key.endswith(PROJECT_ENDING)
-
-    @property
-    def found_by(self) -> str:
-        return str(self.checks) if self.is_teachers else self.key
-
-    @property
+    @abstractmethod
     def starter_text(self) -> str:
-        return self.project.starter_text
+        """Return the code that kvlab gives the reader to begin with."""
+
+    @abstractmethod
+    def given_files(self) -> dict[str, str]:
+        """Return the text of each file for its folder in a workspace, by name, except that of `tests`."""
 
     @property
-    def checks(self) -> Path:
-        return self.project.path
+    @abstractmethod
+    def checks_file(self) -> Path:
+        """Return the file that declares its checks."""
 
     @property
-    def letter(self) -> str:
-        play = f"Type `kvlab break {self.key} --play`."
-        return self.letter_with(play, f"Type `kvlab watch {self.key}`, and edit `{self.piece}`.")
-
-    def letter_with(self, play: str, repair: str) -> str:
-        """Return the letter. A case's has these paragraphs on how to play its level, and how to begin."""
-        project = self.project
-        parts = [f"# {self.title}", project.letter]
-        if project.level:
-            parts += ["## Make it happen", PLAYING, play]
-        if project.starter and self.key not in MYDB_STEPS:
-            parts += ["## Repair it", project.needs_line, repair]
-            parts += ["## What the code uses", starters.explained(project.starter_text)]
-        return "\n\n".join(filter(None, [*parts, project.fine_print, cap_rule(project)])) + "\n"
+    @abstractmethod
+    def released_file(self) -> Path:
+        """Return the file with the digests of what earlier versions gave to readers. It may not exist."""
 
     @property
-    def copies(self) -> dict[str, Path]:
-        """Return the files that a teacher's project needs on another machine, by their paths there."""
-        folder = f"{self.name}{starters.COPIES}"
-        return {self.key: self.checks} | {f"{folder}/{file.name}": file for file in self.project.named_files}
-
-    @property
-    def has_level(self) -> bool:
-        return bool(self.project.level)
-
-    @property
-    def hints(self) -> list[ExerciseHint]:
-        if isinstance(self.project, Task):
-            return [tip for one in self.project.milestones for tip in self.project.tips(one.name)]
-        return list(self.project.hints)
-
-    @property
+    @abstractmethod
     def check_names(self) -> list[str]:
-        return self.project.check_names
+        """Return the names of its checks, in the order in which they run."""
+
+    @property
+    @abstractmethod
+    def check_rules(self) -> list[str]:
+        """Return the sentence that says what each check demands, in the order of `check_names`."""
+
+    @property
+    @abstractmethod
+    def idea(self) -> tuple[str, ...]:
+        """Return the names of its main checks. If one fails, a file gets less than half of the points."""
 
     @property
     def points(self) -> int:
-        return self.project.points
+        """Return the most points that a file can get: one for each check."""
+        return len(self.check_names)
 
     @property
-    def idea(self) -> tuple[str, ...]:
-        return self.project.idea
+    @abstractmethod
+    def hints(self) -> Sequence[ExerciseHint]:
+        """Return all its tips, in the order in which the reader gets them."""
 
+    def empty_verdict(self, piece: str | Path, seed: int, problem: Failure | None = None) -> Verdict:
+        """Return the verdict of a file on which no check has run."""
+        return self.verdict_type(self.key, self.title, str(piece), seed, (), problem, points=self.points)
 
-Exercise = Chapter | ProjectExercise
+    # -- capabilities ----------------------------------------------------------------------------
 
+    is_design: ClassVar[bool] = False
+    """The file is a whole `kvlab.Node`. The engine checks it part by part, and reports its progress."""
+    has_board: ClassVar[bool] = False
+    """`kvlab check --play` shows its runs on the game's board."""
+    needs_repair: ClassVar[bool] = False
+    """The starter has a bug, which the reader must find and fix."""
+    starts_as_copy: ClassVar[bool] = False
+    """The file is made only when the reader opens the exercise, from their file of the `previous` one."""
 
-@cache
-def our_projects() -> dict[str, ProjectExercise]:
-    """Return the projects that come with the book, by name, the easiest first."""
-    return {name: ProjectExercise(name, project) for name, project in projects().items()}
+    milestones: tuple[Milestone, ...] = ()
+    """The small steps that its checks consist of, in an order in which you can write the code."""
+    starter_file: Path | None = None
+    """The starter, if it's a design that runs as it is."""
+    nodes: int = 0
+    """How many servers its checks run the file on. 0: each check has its own cluster."""
+    breaks: Break | None = None
+    """The promise that the reader breaks by editing the break.scenario that it comes with."""
+    after: str = ""
+    """What the reader gets to read when all checks pass."""
+    puts: Mapping[str, str] = {}
+    """Each name that the file defines in place of one of ours, and that one as `module:name`."""
 
+    @property
+    def previous(self) -> Exercise | None:
+        """Return the step before: the exercise whose file this one continues."""
+        return None
 
-@cache
-def our_cases() -> dict[str, ProjectExercise]:
-    """Return the cases that come with the book, by name, in the order of their chapters."""
-    return {name: ProjectExercise(name, find(name)) for name in CASES}
+    @property
+    def solution_file(self) -> Path | None:
+        """Return our solution, or None if many designs are right and kvlab comes with none."""
+        return None
 
+    @property
+    def build_chapter(self) -> int | None:
+        """Return the number of the chapter whose Build step this exercise is."""
+        return None
 
-def mydb(number: int) -> ProjectExercise:
-    """Return the step of the reader's own database in this chapter. 10 is the finale's."""
-    return ProjectExercise(MYDB_STEPS[number - 1], task(number))
+    @property
+    def has_file_questions(self) -> bool:
+        """Return whether kvlab can make exam questions from the reader's own file."""
+        return False
 
+    @property
+    def level_files(self) -> Sequence[Path]:
+        """Return the files of its levels in the game, the easier one first."""
+        return ()
 
-def our_mydb() -> dict[str, ProjectExercise]:
-    """Return all steps of the reader's own database, by name."""
-    return {name: mydb(number) for number, name in enumerate(MYDB_STEPS, 1)}
+    @property
+    def has_level(self) -> bool:
+        """Return whether the game has a level for it."""
+        return bool(self.level_files)
 
+    @property
+    def has_second_level(self) -> bool:
+        """Return whether the game also has a harder, optional level for it."""
+        return len(self.level_files) > 1
 
-def case_of(number: int) -> ProjectExercise | None:
-    """Return the case of this chapter, if it has one."""
-    return next((of for of in our_cases().values() if number in of.project.chapters), None)
+    @property
+    def source_files(self) -> Sequence[Path]:
+        """Return the other files that `checks_file` refers to, and that a copy of it needs."""
+        return ()
 
+    @property
+    def copies(self) -> Mapping[str, Path]:
+        """Return the teacher's files that another machine needs to check it, by their paths there."""
+        return {}
 
-def exercises() -> dict[Key, Exercise]:
-    """Return the chapters, and then our projects, the cases and the steps of mydb."""
-    every: list[Exercise] = [*chapters().values(), *our_projects().values(), *our_cases().values()]
-    every += our_mydb().values()
-    return {of.key: of for of in every}
+    @property
+    def extra_files(self) -> Sequence[Path]:
+        """Return files that its folder in a workspace gets once, and that no update replaces."""
+        return ()
 
+    @property
+    def example_test(self) -> Path | None:
+        """Return a test for the reader to copy, which stands at the top of the file `tests`."""
+        return None
 
-def exercise(typed: Key) -> Exercise:
-    """Return the exercise with this number or name, or the project in this file. Raises UserError."""
-    if isinstance(typed, int) or typed.removeprefix("-").isdecimal():
-        return chapter(int(typed))
-    if typed.endswith(PROJECT_ENDING):
-        path = Path(typed).expanduser().resolve()
-        if not re.fullmatch(r"[^\W\d][\w-]*", path.stem):
-            raise UserError(f"a project's file needs a name such as rush-hour.toml, not {path.name}")
-        return ProjectExercise(path.name, find(path))
-    name = typed.lower().replace("_", "-")
-    if name in MYDB_STEPS:  # then nobody waits until all projects and cases are read
-        return mydb(MYDB_STEPS.index(name) + 1)
-    if found := (our_projects() | our_cases()).get(name):
-        return found
-    raise UserError(
-        f"there is nothing called {typed}. Give the number of a chapter, {MYDB[0]} to {MYDB[-1]}, "
-        f"{GROWS}, a project ({listed(OURS, 'or')}), "
-        f"a case ({listed(CASES, 'or')}), or a project's file, such as rush-hour{PROJECT_ENDING}"
-    )
+    @property
+    def required_names(self) -> frozenset[str]:
+        """Return the names of the functions and classes that the reader's file must define."""
+        return frozenset()
 
+    def task_markdown(self, *, play: str = "", repair: str = "") -> str:
+        """Return the whole task as letter.md has it, or "" if a lesson states the task.
 
-def solution_file(of: Exercise) -> Path | None:
-    """Return our solution. A project and a case have none."""
-    if isinstance(of, Chapter):
-        return of.file("solution.py")
-    return of.project.solution_file if isinstance(of.project, Task) else None
-
-
-def chapter_with(what: str, typed: Key) -> Chapter:
-    """Return the chapter for a command that only chapters have. Raises UserError for a project."""
-    of = exercise(typed)
-    if isinstance(of, ProjectExercise):
-        helps = "hint" if of.hints else "check"
-        raise UserError(f"{of.label} has no {what}. {INSTEAD[what].format(of=of, helps=helps)}")
-    return of
-
-
-INSTEAD = {
-    "solution": "Many designs are right, and kvlab comes with none. `kvlab {helps} {of.key}` helps you along",
-    "questions": "What its cluster does depends on your design. `kvlab lab {of.place}/{of.piece}` shows it",
-    "promise to break": "To find a run that breaks your own design, type `kvlab fuzz {of.place}/{of.piece}`",
-    "experiment": "`kvlab check {of.key} --all` measures your design",
-}
-
-
-def label(key: Key) -> str:
-    """Return what a sentence calls the exercise with this key."""
-    if isinstance(key, int):
-        return f"chapter {key}"
-    if key in MYDB_STEPS:
-        return key
-    return f"case {key}" if key in CASES else f"project {key.removesuffix(PROJECT_ENDING)}"
-
-
-def short_label(key: Key) -> str:
-    return f"ch {key}" if isinstance(key, int) else key.removesuffix(PROJECT_ENDING)
-
-
-def scenario_in(folder: Path, scenario: str, piece: Path) -> str:
-    """Return the run of a project's failed check as a file in this folder, from which it finds the piece."""
-    stage = f"cluster stage={quoted(os.path.relpath(piece, folder.resolve()))}"
-    return re.sub(r'(?m)^cluster stage=("(?:[^"\\]|\\.)*"|\S+)', lambda _: stage, scenario, count=1)
-
-
-def unchecked(of: Exercise, piece: str | Path, seed: int, problem: Failure | None = None) -> PieceVerdict:
-    """Return the verdict of a piece before any check has run."""
-    return PieceVerdict(of.key, of.title, str(piece), seed, (), problem, points=of.points)
-
-
-def at_most(points: int) -> str:
-    """Say what a file gets if a main check fails. A student's kvlab can't know what their teacher chose."""
-    return f"at most {cap_of(points)} of {points} points, {UNLESS_TURNED_OFF}"
-
-
-def cap_rule(project: Project) -> str:
-    """Return the paragraph of a task that names its main checks, in Markdown. "": it has none."""
-    rules = [f"* {check.rule}" for check in project.checks if check.main]
-    if not rules:
+        `play` and `repair` replace the terminal's instructions for these two steps of a case.
+        """
         return ""
-    if project.level:  # the rules would give away how to win it
-        return f"**The points.** If a main check fails, homework gets {at_most(project.points)}."
-    rule = f"**The points.** If one of these main checks fails, homework gets {at_most(project.points)}:"
-    return "\n".join([rule, "", *rules])
+
+    @property
+    def required_milestones(self) -> list[Milestone]:
+        """Return the milestones without the optional one."""
+        return [milestone for milestone in self.milestones if milestone.check]
+
+    def milestone(self, name: str) -> Milestone:
+        """Return the milestone with this name, which must exist."""
+        return next(milestone for milestone in self.milestones if milestone.name == name)
+
+    def milestone_hints(self, name: str) -> list[ExerciseHint]:
+        """Return the tips of the milestone with this name, the smallest first."""
+        first, *more = self.milestone(name).tips
+        nudge = ExerciseHint("A nudge", first.strip())
+        return [nudge, *(ExerciseHint("How to do it", tip.strip()) for tip in more)]
+
+    def with_checkpoint(
+        self, verdict: Verdict, before: Checkpoint | None, text: str, previous_text: str
+    ) -> Verdict:
+        """Return the verdict of this `text` with the checkpoint to keep next, if it has milestones."""
+        return verdict

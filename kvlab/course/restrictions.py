@@ -25,7 +25,7 @@ from typing import Any
 
 import kvlab
 from kvlab.course import given
-from kvlab.course.exercise_interface import Exercise, ProjectExercise
+from kvlab.course.exercise_interface import Exercise
 from kvlab.moved import current_name
 from kvlab.script.debugger import NO_KEYBOARD
 from kvlab.script.find_demos import chapters_folder
@@ -38,21 +38,20 @@ _OFFERED = (*kvlab.__all__, "errors")
 _CHECKS = ("kvlab.course.", "kvlab.grade", "kvlab.chapters")
 
 
-def check_imports(chapter: Exercise, path: Path) -> None:
+def check_imports(exercise: Exercise, path: Path) -> None:
     """Raise PieceError if the file imports the checks, or what the reader should write in this exercise."""
     try:
         tree = ast.parse(read_text(path))
     except (OSError, SyntaxError, ValueError):
         return  # reported when the piece is loaded
-    is_project = isinstance(chapter, ProjectExercise)
-    places = [] if isinstance(chapter, ProjectExercise) else list(chapter.puts.values())
+    places = exercise.puts.values()
     allowed = {given.__name__, *(f"{given.__name__}.{part}" for part in given.__all__)}
     ours = {(current_name(module), name) for module, _, name in (place.partition(":") for place in places)}
     for node in (node for node in ast.walk(tree) if isinstance(node, ast.Import | ast.ImportFrom)):
         before = f"{node.module}." if isinstance(node, ast.ImportFrom) else ""
         for alias in node.names:
             name = f"{before}{alias.name}".removesuffix(".*")
-            if is_project and name.startswith("kvlab.") and name.split(".")[1] not in _OFFERED:
+            if exercise.is_design and name.startswith("kvlab.") and name.split(".")[1] not in _OFFERED:
                 why = "is inside kvlab. A project has what `import kvlab` offers"
             elif name.startswith(_CHECKS) and name not in allowed:
                 why = "is part of the checks"

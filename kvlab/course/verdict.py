@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from enum import IntEnum, StrEnum
-from typing import Literal
+from typing import Literal, TypeAlias
 
 import msgspec
 
@@ -13,6 +14,9 @@ from kvlab.world.print_capture import Prints
 
 Key = int | str
 """What stands for an exercise in commands and files: the number of a chapter, or the name of a project."""
+
+RANDOM_RUNS = "random runs"
+"""What a long check counts, unless it says otherwise."""
 
 
 class CheckOutcome(StrEnum):
@@ -201,44 +205,17 @@ def cap_of(points: int) -> int:
     return (points - 1) // 2
 
 
-class PieceVerdict(msgspec.Struct, frozen=True):
-    """The result of one piece."""
+class MilestoneProgress(msgspec.Struct, frozen=True):
+    """Where a file is in the milestones of its exercise. It's empty unless all checks were asked for."""
 
-    chapter: Key
-    title: str
-    piece: str
-    seed: int
-    checks: tuple[Check, ...]
-    problem: Failure | None = None
-    """A mistake in the file because of which no check could run."""
-    seconds: float = 0.0
-    broken: str = ""
-    """A bug in the checks."""
-    older: bool = False
-    """The piece began with the starter of an earlier version."""
-    idea: tuple[str, ...] = ()
-    """The checks of the chapter's main idea. A piece has it if all of them pass."""
-    accident: str = ""
-    """What the machine did to the checks, such as killing their process. Another run may go differently.
-    "": the verdict is a fact about the code."""
-    points: int = 0
-    """The most points of the exercise."""
-    measured: dict[str, float] = {}
-    """For a project: how the design does, such as its messages for a write."""
-    like_starter: bool = False
-    """For a case: its starter also passes each check that this piece passes. That earns no point."""
     milestones: tuple[MilestoneResult, ...] = ()
-    """For mydb, unless only some checks were asked for: all milestones, in their order."""
+    """All of them, in their order."""
     optional: Check | None = None
-    """The whole result of the optional milestone, if the step has one."""
+    """The whole result of the optional milestone, if there is one."""
     checkpoint: Checkpoint | None = None
     """The one to keep from now on, if the checks were given one."""
     is_begun: bool = True
     """False: the code hasn't changed since the current milestone came up. So its failure is no news."""
-    hotspot: Hotspot | None = None
-    """The function that has made the checks slow."""
-    has_cap: bool | None = None
-    """Whether the teacher caps the points without the main idea. None: not known, so assume it."""
 
     @property
     def current(self) -> MilestoneResult | None:
@@ -255,8 +232,62 @@ class PieceVerdict(msgspec.Struct, frozen=True):
         """Return whether the current milestone had passed before."""
         return bool(self.current and self.checkpoint and self.current.name in self.checkpoint.passed)
 
+
+class BaseVerdict(msgspec.Struct, frozen=True, tag=True):
+    """What the result of checking one file has, in any kind of exercise."""
+
+    chapter: Key
+    """The key of the exercise."""
+    title: str
+    piece: str
+    """The path of the file."""
+    seed: int
+    checks: tuple[Check, ...]
+    problem: Failure | None = None
+    """A mistake in the file because of which no check could run."""
+    seconds: float = 0.0
+    broken: str = ""
+    """A bug in the checks."""
+    idea: tuple[str, ...] = ()
+    """The checks of the exercise's main idea. A file has it if all of them pass."""
+    accident: str = ""
+    """What the machine did to the checks, such as killing their process. Another run may go differently.
+    "": the verdict is a fact about the code."""
+    points: int = 0
+    """The most points of the exercise."""
+    has_cap: bool | None = None
+    """Whether the teacher caps the points without the main idea. None: not known, so assume it."""
+
+    # Only some kinds have the next five as fields. But `--json` and the reports read them from any verdict.
+
+    @property
+    def older(self) -> bool:
+        """Return whether the file began with the starter of an earlier version."""
+        return False
+
+    @property
+    def hotspot(self) -> Hotspot | None:
+        """Return the function that has made the checks slow, if one has."""
+        return None
+
+    @property
+    def measured(self) -> Mapping[str, float]:
+        """Return the design's figures, such as its messages for a write. They have no points."""
+        return {}
+
+    @property
+    def like_starter(self) -> bool:
+        """Return whether the starter also passes each check that this file passes. That earns no point."""
+        return False
+
+    @property
+    def progress(self) -> MilestoneProgress:
+        """Return where the file is in the milestones."""
+        return MilestoneProgress()
+
     @property
     def passed(self) -> bool:
+        """Return whether all checks have run, and passed."""
         return (
             bool(self.checks) and self.problem is None and not self.broken and self.count == len(self.checks)
         )
@@ -282,10 +313,8 @@ class PieceVerdict(msgspec.Struct, frozen=True):
 
     @property
     def stopped_early(self) -> bool:
-        """Return whether a project's checks ended at the first failure. Then its points aren't known."""
-        return isinstance(self.chapter, str) and any(
-            one.outcome is CheckOutcome.NOT_TRIED for one in self.checks
-        )
+        """Return whether the checks ended at the first failure. Then the points aren't known."""
+        return False
 
     @property
     def is_grade(self) -> bool:
@@ -300,17 +329,61 @@ class PieceVerdict(msgspec.Struct, frozen=True):
 
     @property
     def failures(self) -> list[Check]:
-        """Return the checks that explain their failure. First those with a mistake, then those not written
-        yet. In mydb, the order of the milestones decides."""
+        """Return the failed checks: in the order of the milestones, or else the unwritten ones last."""
         said = [check for check in self.checks if check.failure is not None]
-        if names := [milestone.name for milestone in self.milestones]:
+        if names := [milestone.name for milestone in self.progress.milestones]:
             return sorted(said, key=lambda check: names.index(check.milestone))
         return sorted(said, key=lambda check: check.outcome is CheckOutcome.TO_DO)
 
     @property
     def first(self) -> Check | None:
-        """Return the first of them, or None."""
+        """Return the first of the `failures`, or None."""
         return next(iter(self.failures), None)
+
+
+class PieceVerdict(BaseVerdict, frozen=True):
+    """The verdict of a piece."""
+
+    older: bool = False
+
+
+class DesignVerdict(BaseVerdict, frozen=True):
+    """What the verdicts of the other three kinds share."""
+
+    hotspot: Hotspot | None = None
+
+    @property
+    def stopped_early(self) -> bool:
+        """Return whether the checks ended at the first failure. Then the points aren't known."""
+        return any(check.outcome is CheckOutcome.NOT_TRIED for check in self.checks)
+
+
+class ProjectVerdict(DesignVerdict, frozen=True):
+    """The verdict of a project."""
+
+    measured: dict[str, float] = {}
+
+
+class CaseVerdict(DesignVerdict, frozen=True):
+    """The verdict of a case."""
+
+    like_starter: bool = False
+
+
+class MydbVerdict(DesignVerdict, frozen=True):
+    """The verdict of a step of the reader's database."""
+
+    like_starter: bool = False
+    progress: MilestoneProgress = MilestoneProgress()
+
+
+Verdict: TypeAlias = PieceVerdict | ProjectVerdict | CaseVerdict | MydbVerdict
+
+
+def decode_verdict(stored: bytes) -> Verdict:
+    """Return the verdict of any kind that `msgspec.json.encode` has written. Raises msgspec.MsgspecError."""
+    verdict: Verdict = msgspec.json.decode(stored, type=Verdict)
+    return verdict
 
 
 class CheckStatus(msgspec.Struct, frozen=True, kw_only=True):
@@ -327,8 +400,9 @@ class CheckStatus(msgspec.Struct, frozen=True, kw_only=True):
     """Of the first one that isn't done. `runs` and `runs_done` are about that one too."""
     runs: int = 0
     runs_done: int = 0
+    unit: str = RANDOM_RUNS
     hotspot: Hotspot | None = None
-    verdict: PieceVerdict | None = None
+    verdict: Verdict | None = None
     """Its outcomes are final, but its failure has no trace yet."""
 
     @property

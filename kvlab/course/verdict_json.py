@@ -8,18 +8,24 @@ from xml.etree import ElementTree
 
 import msgspec
 
-from kvlab.course.exercise_interface import label
-from kvlab.course.verdict import Check, CheckOutcome, Key, PieceVerdict
+from kvlab.course.catalog import label
+from kvlab.course.verdict import Check, CheckOutcome, Key, Verdict
 from kvlab.course.verdict_text import failure_lines, paste_line
 from kvlab.errors import KvlabError, listed
 
 NO_POINT_YET = "This check passes, but earns no point yet. The text at the top says why."
 
+JSON_KEYS = (
+    "passed", "score", "chapter", "title", "piece", "seed", "checks", "problem", "seconds", "broken", "older",
+    "idea", "accident", "points", "measured", "like_starter", "milestones", "hotspot",
+)  # fmt: skip
+"""The keys of `kvlab check --json`. Each kind of exercise has all of them."""
 
-def as_json(verdict: PieceVerdict) -> str:
-    results = {"passed": verdict.passed, "score": verdict.score, **msgspec.to_builtins(verdict)}
-    for name in ("checkpoint", "is_begun", "optional", "has_cap"):  # they only decide what a screen shows
-        del results[name]
+
+def as_json(verdict: Verdict) -> str:
+    """Format a verdict as the JSON object that `kvlab check --json` prints."""
+    values = {key: getattr(verdict.progress if key == "milestones" else verdict, key) for key in JSON_KEYS}
+    results = msgspec.to_builtins(values)
     for check, fields in zip(verdict.checks, results["checks"], strict=True):
         if check.failure is not None:
             found = check.failure.counterexample
@@ -31,7 +37,7 @@ def as_json(verdict: PieceVerdict) -> str:
     return json.dumps(results)
 
 
-def _text(verdict: PieceVerdict, check: Check) -> str:
+def _text(verdict: Verdict, check: Check) -> str:
     if check.failure is None:
         return str(check.outcome)
     again = f"kvlab check {verdict.chapter}" if verdict.seed == 1 else ""
@@ -39,7 +45,7 @@ def _text(verdict: PieceVerdict, check: Check) -> str:
     return "\n".join(line for line, _ in lines)
 
 
-def problem(verdict: PieceVerdict) -> str:
+def problem(verdict: Verdict) -> str:
     """Say why no check could run, or return ""."""
     if verdict.broken:
         return f"the check has a bug: {verdict.broken}"
@@ -48,7 +54,7 @@ def problem(verdict: PieceVerdict) -> str:
     return f"{verdict.problem.place}: {verdict.problem.got}" if verdict.problem is not None else ""
 
 
-def junit(verdicts: Sequence[PieceVerdict]) -> str:
+def junit(verdicts: Sequence[Verdict]) -> str:
     """Format verdicts as JUnit XML: a suite per chapter, a case per check."""
     suites = ElementTree.Element("testsuites")
     for verdict in verdicts:
@@ -85,7 +91,7 @@ def _xml(text: str) -> str:
 
 
 def gradescope(
-    verdicts: Sequence[PieceVerdict],
+    verdicts: Sequence[Verdict],
     by_hand: Mapping[Key, float] = {},
     why: str = "",
     most: Mapping[Key, int] = {},
@@ -121,7 +127,7 @@ def gradescope(
         said.append(f"The main idea of {names} is missing, so it gets less than half of the points.")
     if not verdicts and not by_hand:
         said.append("There is no file to check in this submission.")
-    score = sum(by_hand.values()) + sum(one.score for one in verdicts if one.chapter not in by_hand)
+    score = round(sum(by_hand.values()), 6) + sum(one.score for one in verdicts if one.chapter not in by_hand)
     # Without a score, Gradescope adds up the tests.
     total = {"score": score, "output": "\n".join(said)} if said or by_hand else {}
     results = {
@@ -134,7 +140,7 @@ def gradescope(
     return json.dumps(results, indent=2) + "\n"
 
 
-def _gradescope_tests(verdict: PieceVerdict) -> Iterator[dict[str, object]]:
+def _gradescope_tests(verdict: Verdict) -> Iterator[dict[str, object]]:
     """Yield a test for each check. If more pass than there are points, the first ones get them."""
     if stuck := problem(verdict):
         yield {

@@ -2,7 +2,7 @@
 
 Only the first failure is shown in full, always in this order: the rule, the call, the expected and the real
 result, the reason, the usual misunderstanding, the smallest counterexample, and the command to run it again.
-A design's failure has another form: see counterexample_text.py.
+A design's failure has another form: see engine/counterexample_text.py.
 """
 
 from __future__ import annotations
@@ -12,13 +12,18 @@ from collections.abc import Iterator, Sequence
 from difflib import SequenceMatcher
 from itertools import takewhile
 
-from kvlab.course.chapters import Part, chapter
+import msgspec
+
+from kvlab.course.catalog import label
+from kvlab.course.chapters import chapter
+from kvlab.course.design_exercise import UNLESS_TURNED_OFF, describe_cap
 from kvlab.course.engine.counterexample_text import counterexample_lines, in_color, lines_before_the_trace
 from kvlab.course.engine.measurement_text import in_words, measurement_lines
 from kvlab.course.engine.status_text import about_hotspot
-from kvlab.course.exercise_interface import UNLESS_TURNED_OFF, Exercise, ProjectExercise, at_most, label
+from kvlab.course.exercise_interface import Exercise
 from kvlab.course.mydb import milestone_text
-from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, Failure, Key, PieceVerdict
+from kvlab.course.pieces.piece import Part
+from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, DesignVerdict, Failure, Key, Verdict
 from kvlab.explain.text import report
 from kvlab.explain.text.rows import COLUMNS
 from kvlab.fuzz.report import narrowed
@@ -62,25 +67,43 @@ def colored(text: str, color: str = "") -> list[Line]:
     return [(line, color) for line in text.splitlines()]
 
 
+class Layout(msgspec.Struct, frozen=True, kw_only=True):
+    """How much of a verdict to show, and the room for it."""
+
+    whole: bool = False
+    """Show every failure, not only the first."""
+    brief: bool = False
+    """With `whole`, each report of a design still has to fit into `rows`."""
+    folded: bool = False
+    """Leave out the list of checks, because there's no room for it."""
+    columns: int = WIDTH_MAX
+    rows: int = ROWS
+    """The room for a design's verdict."""
+    report_columns: int = 0
+    """The width of a design's report, if a terminal gives one."""
+
+
 def verdict_lines(
-    verdict: PieceVerdict,
+    verdict: Verdict,
     again: str,
+    layout: Layout = Layout(),  # noqa: B008  # it's frozen
     *,
-    whole: bool = False,
-    folded: bool = False,
-    columns: int = WIDTH_MAX,
     piece: str = "",
-    rows: int = ROWS,
-    report_columns: int = 0,
-    brief: bool = False,
     tracing: bool = False,
 ) -> list[Line]:
-    """Format a verdict. `again`: the command to run it again. `whole`: show every failure, not only the
-    first. `folded`: leave out the list of checks, because there's no room for it. `piece`: the file, if it
-    isn't the one in the reader's workspace. `rows`: the room for a project's verdict. `brief`: with
-    `whole`, each report of a design still has to fit into that room.
-    `tracing`: its failure has no trace yet. `report_columns`: as in `failure_lines`."""
-    report_columns = report_columns or min(columns, COLUMNS)
+    """Format a verdict as lines with their colors.
+
+    `again` is the command to check again. `piece` is the file, if it isn't the one in the reader's workspace.
+    With `tracing`, the failure has no trace yet.
+    """
+    whole, brief, folded, columns, rows = (
+        layout.whole,
+        layout.brief,
+        layout.folded,
+        layout.columns,
+        layout.rows,
+    )
+    report_columns = layout.report_columns or min(columns, COLUMNS)
     title = f"{label(verdict.chapter)}: {verdict.title}"
     lines: list[Line] = [(title, "bold"), ("", "")]
     if verdict.broken:
@@ -90,15 +113,15 @@ def verdict_lines(
         lines += _problem(verdict.problem, columns)
         command = with_command("again    ", again, columns) if again else ""
         return [*lines, ("", ""), *colored(command)]
-    if isinstance(verdict.chapter, str) and verdict.first is not None and not whole:
+    if isinstance(verdict, DesignVerdict) and verdict.first is not None and not whole:
         return _first_failure_of_a_design(verdict, title, again, report_columns, rows, tracing=tracing)
-    if verdict.current is not None and verdict.first is not None:
+    if verdict.progress.current is not None and verdict.first is not None:
         where = (
             milestone_text.REGRESSED
-            if verdict.has_regressed
-            else f"You are at milestone {verdict.reached + 1}"
+            if verdict.progress.has_regressed
+            else f"You are at milestone {verdict.progress.reached + 1}"
         )
-        lines += [*colored(wrapped(f"{where}: {verdict.current.rule}", columns=columns)), ("", "")]
+        lines += [*colored(wrapped(f"{where}: {verdict.progress.current.rule}", columns=columns)), ("", "")]
     if folded:
         listing = again if verdict.passed else f"{again} --all"
         lines.append((f"  {listing} lists all {len(verdict.checks)} checks", ""))
@@ -144,7 +167,7 @@ def _heading(check: Check, columns: int) -> list[Line]:
 
 
 def _first_failure_of_a_design(
-    verdict: PieceVerdict, title: str, again: str, columns: int, rows: int, *, tracing: bool
+    verdict: Verdict, title: str, again: str, columns: int, rows: int, *, tracing: bool
 ) -> list[Line]:
     """The prints stand above the report, so that its rows are the last ones on the screen."""
     check = verdict.first
@@ -160,7 +183,7 @@ def _first_failure_of_a_design(
     if milestone_text.shows_task(verdict):
         return [*prints, *heading, *milestone_text.next_lines(verdict, room), *slow]
     above = wrapped(milestone_text.above_a_report(verdict), columns=room)
-    heading += colored(above, "yellow" if verdict.has_regressed else "")
+    heading += colored(above, "yellow" if verdict.progress.has_regressed else "")
     if found is None:
         return [*heading, ("", ""), *failure_lines(check, "", verdict.seed, columns)]
     if tracing:
@@ -168,16 +191,16 @@ def _first_failure_of_a_design(
     return [*prints, *heading, *counterexample_lines(check, columns, rows - len(heading) - len(slow)), *slow]
 
 
-def _states(verdict: PieceVerdict, check: Check, again: str, *, has_prints: bool) -> Iterator[str]:
+def _states(verdict: Verdict, check: Check, again: str, *, has_prints: bool) -> Iterator[str]:
     """Yield ways to say how far a design has come, for less and less room."""
-    if verdict.milestones:
+    if verdict.progress.milestones:
         state = milestone_text.position(verdict)
     else:
         verb = "is next" if check.outcome is CheckOutcome.TO_DO else "fails"
         state = f"check {verdict.checks.index(check) + 1} of {len(verdict.checks)} {verb}"
     if has_prints:
         yield f"{state} (your prints are above)"
-    elif verdict.milestones:
+    elif verdict.progress.milestones:
         yield f"{milestone_text.progress_bar(verdict)} {state}"
         yield f"{milestone_text.progress_bar(verdict)} {state.replace('milestone', 'no.', 1)}"
     elif verdict.stopped_early and again:
@@ -185,7 +208,7 @@ def _states(verdict: PieceVerdict, check: Check, again: str, *, has_prints: bool
     yield state
 
 
-def prints_of(verdict: PieceVerdict) -> Prints:
+def prints_of(verdict: Verdict) -> Prints:
     """Return what a design has printed in its first failure, or in all checks if they pass."""
     if verdict.passed:
         return sum((check.printed for check in verdict.checks), Prints())
@@ -200,7 +223,7 @@ def print_lines(printed: Prints, columns: int, again: str, *, whole: bool) -> li
     return in_color(rows)
 
 
-def rows_of_prints(verdict: PieceVerdict, columns: int) -> int:
+def rows_of_prints(verdict: Verdict, columns: int) -> int:
     """Return how many rows stand above the report of a design's first failure."""
     return len(
         _above(print_lines(prints_of(verdict), columns, f"kvlab check {verdict.chapter}", whole=False))
@@ -211,7 +234,7 @@ def _above(prints: list[Line]) -> list[Line]:
     return [*prints, ("", "")] if prints else []
 
 
-def _notes(verdict: PieceVerdict, explained: int, whole: bool, folded: bool, columns: int) -> Iterator[Line]:
+def _notes(verdict: Verdict, explained: int, whole: bool, folded: bool, columns: int) -> Iterator[Line]:
     if whole and (others := len(verdict.failures) - explained):
         yield f"For the same reasons, {others} more {'fails' if others == 1 else 'fail'}.", ""
     if (
@@ -227,8 +250,8 @@ def _notes(verdict: PieceVerdict, explained: int, whole: bool, folded: bool, col
         )
     if part := last_part_that_works(verdict):
         yield with_command(f"{part.title} works. Watch it:", part.watch, columns), "bold"
-    if verdict.older and isinstance(verdict.chapter, int) and not verdict.passed:
-        yield f"{chapter(verdict.chapter).older}.", ""
+    if verdict.older and not verdict.passed:
+        yield f"{chapter(int(verdict.chapter)).older}.", ""
     if folded and verdict.passed:
         yield from ((in_words(check.measurement), "") for check in verdict.checks if check.measurement)
     if verdict.hotspot:
@@ -241,7 +264,7 @@ def _notes(verdict: PieceVerdict, explained: int, whole: bool, folded: bool, col
         yield cap, ""
 
 
-def about_cap(verdict: PieceVerdict) -> str:
+def about_cap(verdict: Verdict) -> str:
     """Say that a failed main check costs more than its own point, or return ""."""
     if verdict.like_starter or verdict.has_cap is False:
         return ""
@@ -250,7 +273,7 @@ def about_cap(verdict: PieceVerdict) -> str:
         has_all_checks = len(verdict.checks) == verdict.points
         is_main = any(check.failure and check.found_mistake for check in verdict.missed_idea)
         is_news = is_main and not milestone_text.shows_task(verdict)
-        return f"{fails} {at_most(verdict.points)}." if has_all_checks and is_news else ""
+        return f"{fails} {describe_cap(verdict.points)}." if has_all_checks and is_news else ""
     if verdict.score == verdict.count:
         return ""
     points = "1 point" if verdict.score == 1 else f"{verdict.score} points"
@@ -258,7 +281,7 @@ def about_cap(verdict: PieceVerdict) -> str:
     return f"{fails} {points}{unless}. Start with: {verdict.missed_idea[0].rule}"
 
 
-def last_part_that_works(verdict: PieceVerdict) -> Part | None:
+def last_part_that_works(verdict: Verdict) -> Part | None:
     """Return the last part that passes, with all before it. While any check finds a mistake, none is known to
     work: the checks of a later part also run the code of the earlier ones."""
     if any(check.found_mistake for check in verdict.checks):
@@ -267,9 +290,9 @@ def last_part_that_works(verdict: PieceVerdict) -> Part | None:
     return done[-1][0] if done else None
 
 
-def in_parts(verdict: PieceVerdict) -> list[tuple[Part | None, list[Check]]]:
+def in_parts(verdict: Verdict) -> list[tuple[Part | None, list[Check]]]:
     """Divide the checks into the parts of the chapter. Without parts, or if all pass, they stay together."""
-    parts = chapter(verdict.chapter).parts if isinstance(verdict.chapter, int) else ()
+    parts = () if isinstance(verdict, DesignVerdict) else chapter(int(verdict.chapter)).parts
     checks = list(verdict.checks)
     names = [check.name for check in checks]
     if verdict.passed or not parts or not all(part.last in names for part in parts):
@@ -278,7 +301,7 @@ def in_parts(verdict: PieceVerdict) -> list[tuple[Part | None, list[Check]]]:
     return [(part, checks[begin:end]) for part, begin, end in zip(parts, ends, ends[1:], strict=False)]
 
 
-def _list(verdict: PieceVerdict, whole: bool, columns: int) -> Iterator[Line]:
+def _list(verdict: Verdict, whole: bool, columns: int) -> Iterator[Line]:
     """List the checks. Those that pass are only counted, if a failure has to be read after them.
 
     A part that's done takes one line. So does one that isn't begun, unless you want the `whole` list.
@@ -322,9 +345,9 @@ def _different(failures: Sequence[Check]) -> list[Check]:
     return list(found.values())
 
 
-def summary(verdict: PieceVerdict) -> str:
+def summary(verdict: Verdict) -> str:
     """Say how many checks pass."""
-    if verdict.stopped_early and verdict.milestones:
+    if verdict.stopped_early and verdict.progress.milestones:
         return milestone_text.position(verdict)
     if verdict.stopped_early:
         return f"check {verdict.count + 1} of {len(verdict.checks)} is the first that doesn't pass"
@@ -334,8 +357,8 @@ def summary(verdict: PieceVerdict) -> str:
 
 def afterword(of: Exercise) -> Iterator[Line]:
     """Yield the closing text of an exercise that passes, and which file is the homework."""
-    if isinstance(of, ProjectExercise) and of.project.after:
-        yield from (*colored(rewrapped(of.project.after)), ("", ""))
+    if of.after:
+        yield from (*colored(rewrapped(of.after)), ("", ""))
     yield f"Is it homework? Then hand in {of.place}/{of.piece}", ""
 
 
@@ -349,9 +372,7 @@ def _problem(problem: Failure, columns: int) -> Iterator[Line]:
 
 
 def paste_line(number: Key, piece: str = "") -> str:
-    """Return the line of Python that defines the names in the calls of a failure. A project has no calls."""
-    if isinstance(number, str):
-        return ""
+    """Return the line of Python that defines the names in the calls of a failure. Only a piece has calls."""
     return f"from kvlab.course import paste; paste.names({number}{f', {piece!r}' if piece else ''})"
 
 

@@ -11,8 +11,8 @@ import zipfile
 import zlib
 from pathlib import Path, PurePosixPath
 
+from kvlab.course.catalog import exercises, our_mydb
 from kvlab.course.curriculum import AT
-from kvlab.course.exercise_interface import exercises, our_mydb
 from kvlab.course.progress.edits import EDITS, edits_in
 from kvlab.course.progress.file import PROGRESS, done_in
 from kvlab.course.progress.git_merge_rules import RULES, add_lines

@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from kvlab.config import ClusterConfig
 from kvlab.course.digests import digest
-from kvlab.course.verdict import Check, PieceVerdict
+from kvlab.course.verdict import Check, Verdict
 from kvlab.errors import UserError
 from kvlab.explain.analysis.classify import crash_of, violation_of
 from kvlab.explain.analysis.failure_facts import Findings
@@ -51,7 +51,7 @@ def can_be_played(check: Check | None) -> bool:
     return check is not None and (check.has_a_run or (check.passed and bool(check.scenario)))
 
 
-def check_to_play(verdict: PieceVerdict) -> Check | None:
+def check_to_play(verdict: Verdict) -> Check | None:
     """Return the first failure, if it has a run. If all checks pass, return the bad day, if there is one."""
     return next(filter(can_be_played, verdict.checks if verdict.passed else [verdict.first]), None)
 

@@ -11,8 +11,6 @@ EXAMPLES = ("one_server", "primary_backup", "majority", "abd", "chain", "dynamo"
 
 CHAPTERS = tuple(f"chapter_{number}" for number in range(10))
 """Our database after each of the chapters 1 to 9. It begins as an empty class, chapter_0."""
-AFTER_CHAPTER = (*CHAPTERS, "dynamo")
-"""The same, and as number 10 the finale's."""
 
 DAYS = range(1, 8)
 """The scenarios that `kvlab new --from dictionary` writes: a bad day for each of the chapters 3 to 9."""

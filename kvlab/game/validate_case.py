@@ -6,8 +6,9 @@ from random import Random
 
 from kvlab.course import verdict_json
 from kvlab.course.breaking import Became
-from kvlab.course.exercise_interface import ProjectExercise
+from kvlab.course.exercise_interface import Exercise
 from kvlab.course.runner.child_process import check_piece
+from kvlab.course.runner.job import CheckOptions
 from kvlab.course.verdict import CheckOutcome
 from kvlab.errors import UserError, listed
 from kvlab.game.controller import reason_of, solved
@@ -22,10 +23,10 @@ GAMES_MAX = 200
 """A design that never stops sending offers new moves without end."""
 
 
-def proofread(of: ProjectExercise, seed: int) -> tuple[list[str], bool]:
+def proofread(of: Exercise, seed: int) -> tuple[list[str], bool]:
     """Return some sentences, and whether the case is fit for a class."""
-    assert of.project.starter_file is not None
-    verdict = check_piece(of, of.project.starter_file, seed=seed, whole=True)
+    assert of.starter_file is not None
+    verdict = check_piece(of, of.starter_file, CheckOptions(seed=seed))
     failed = [check.name for check in verdict.checks if not check.passed]
     if problem := verdict_json.problem(verdict):
         said = f"The starter doesn't run: {problem}"
@@ -37,28 +38,28 @@ def proofread(of: ProjectExercise, seed: int) -> tuple[list[str], bool]:
         (check.failure for check in verdict.checks if check.outcome is CheckOutcome.RAISED), None
     ):
         said += f" Did you mean it to crash? {crash.place}: {crash.got}"
-    if not of.project.level:
+    if not of.has_level:
         return [said], bool(failed)
     of_the_level, is_fit = proofread_level(of)
     return [said, of_the_level], bool(failed) and is_fit
 
 
-def proofread_level(of: ProjectExercise) -> tuple[str, bool]:
+def proofread_level(of: Exercise) -> tuple[str, bool]:
     """Return what to say about a case's level, and whether it can be played and won."""
     try:
         game = solved(level := level_of(of))
         if not game.position.won:
-            play = f"kvlab break {short_path(of.checks)} --play"
+            play = f"kvlab break {short_path(of.checks_file)} --play"
             return f"The level's solution doesn't win. To see why, type `{play}`.", False
         beats_the_cure = _beats_the_cure(game)
         tried = try_each_move(level)
-        of_the_defense, can_be_won = proofread_defense(game, of.project)
+        of_the_defense, can_be_won = proofread_defense(game, of)
     except UserError as error:
         return f"The level doesn't work: {error}", False
     said = [f"The level's solution wins, with a par of {level.par}. All {tried} moves that were tried work."]
     if beats_the_cure:
         said.append("Your solution also wins against the cure.")
-    if (file := level.cure_file) is not None and file != of.project.starter_file:
+    if (file := level.cure_file) is not None and file != of.starter_file:
         said.append(f"A handout doesn't have {file.name}, so students only read the cure's text.")
     return " ".join([*said, *of_the_defense]), can_be_won
 

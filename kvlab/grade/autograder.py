@@ -15,7 +15,7 @@ from pathlib import Path
 import msgspec
 
 from kvlab import __version__
-from kvlab.course.exercise_interface import Exercise, ProjectExercise
+from kvlab.course.exercise_interface import Exercise
 from kvlab.design.examples import example
 from kvlab.errors import UserError
 from kvlab.grade.batch import SITE_PYTHON
@@ -88,8 +88,7 @@ def write_autograder(
             "a chapter's piece and its mydb have different points, and Gradescope has one maximum for all "
             "students. Make an assignment for each of the two"
         )
-    theirs = [one for one in chapters if isinstance(one, ProjectExercise) and one.is_teachers]
-    files = {name: file.read_bytes() for one in theirs for name, file in one.copies.items()}
+    files = {name: file.read_bytes() for one in chapters for name, file in one.copies.items()}
     settings = Settings(service, tuple(one.key for one in chapters), seed, has_cap)
     files["settings.json"] = msgspec.json.encode(settings)
     return _for_gradescope(files, out) if service == "gradescope" else _for_github(files, out)

@@ -19,10 +19,11 @@ from pathlib import Path
 import msgspec
 from msgspec.structs import replace
 
-from kvlab.course.exercise_interface import Exercise, ProjectExercise, label, unchecked
-from kvlab.course.projects.project import MYDB_STEPS
-from kvlab.course.runner.child_process import MEMORY_MB, check_piece
-from kvlab.course.verdict import Check, Key, PieceVerdict
+from kvlab.course.catalog import label
+from kvlab.course.exercise_interface import Exercise
+from kvlab.course.runner.child_process import check_piece
+from kvlab.course.runner.job import MEMORY_MB, CheckOptions
+from kvlab.course.verdict import Check, Key, Verdict, decode_verdict
 from kvlab.errors import KvlabError, listed
 from kvlab.explain.counterexample import Counterexample
 from kvlab.grade.similarity import syntax_error
@@ -49,7 +50,7 @@ class Graded(msgspec.Struct, frozen=True):
     """A submission and its verdicts, by chapter."""
 
     submission: Submission
-    verdicts: dict[Key, PieceVerdict]
+    verdicts: dict[Key, Verdict]
     ungraded: dict[Key, str] = {}
     """The chapters that have no grade because of the grader or the machine, and why."""
 
@@ -85,7 +86,7 @@ def grade_all(
     """Grade what isn't in the folder `saved` yet, and yield the students in order. `progress` gets the pieces
     that are done, and how many there are. If you leave early, those that have begun are still finished."""
     pool = ThreadPoolExecutor(jobs or os.cpu_count())
-    tasks: dict[Path, Future[PieceVerdict | None]] = {}
+    tasks: dict[Path, Future[Verdict | None]] = {}
     done, by_number = count(), {chapter.key: chapter for chapter in chapters}
 
     def begin(text: bytes, number: Key) -> Path:
@@ -96,7 +97,7 @@ def grade_all(
             tasks[to].add_done_callback(lambda _: progress(next(done) + 1, len(tasks)))
         return to
 
-    def end(path: Path) -> PieceVerdict:
+    def end(path: Path) -> Verdict:
         verdict = (tasks[path].result() if path in tasks else None) or _saved(path)
         assert verdict is not None
         return replace(verdict, has_cap=has_cap)  # it isn't saved, so another choice needs no new run
@@ -113,14 +114,14 @@ def grade_all(
         pool.shutdown(wait=False, cancel_futures=True)
 
 
-def _no_grade(verdict: PieceVerdict) -> str:
+def _no_grade(verdict: Verdict) -> str:
     """Return why this verdict isn't a fact about the code, or ""."""
     if verdict.passed and verdict.like_starter:
         return "the starter passes all checks too, so no repair could get a point. Try another --seed"
     return verdict.accident or (verdict.ours and f"the grader failed: {verdict.ours}")
 
 
-def _graded(mine: Submission, found: dict[Key, list[PieceVerdict]]) -> Graded:
+def _graded(mine: Submission, found: dict[Key, list[Verdict]]) -> Graded:
     """Let the best version of each piece count: of equal ones, the first. If one has no verdict, it might be
     the best, unless another has all points."""
     done = Graded(replace(mine, versions={}, notes=list(mine.notes)), {})
@@ -150,8 +151,8 @@ def fingerprint(text: bytes, chapter: Exercise, limits: Limits) -> str:
         sys.version_info[:2],
         chapter.key,
         chapter.idea,
-        chapter.checks.read_bytes(),
-        chapter.starter_text if isinstance(chapter, ProjectExercise) else "",
+        chapter.checks_file.read_bytes(),
+        chapter.starter_text if chapter.is_design else "",
         limits,
         text,
     )
@@ -163,14 +164,14 @@ def grader_version() -> tuple[str, str]:
     return exact_version(), metadata.version("hypothesis")  # it chooses the examples
 
 
-def _saved(path: Path) -> PieceVerdict | None:
+def _saved(path: Path) -> Verdict | None:
     try:
-        return msgspec.json.decode(path.read_bytes(), type=PieceVerdict)
+        return decode_verdict(path.read_bytes())
     except (OSError, msgspec.MsgspecError, RecursionError):
         return None
 
 
-def _grade(text: bytes, chapter: Exercise, to: Path, limits: Limits) -> PieceVerdict | None:
+def _grade(text: bytes, chapter: Exercise, to: Path, limits: Limits) -> Verdict | None:
     """Grade a piece, and save the verdict. If it isn't a grade, return it instead."""
     verdict = _check(text, chapter, limits)
     if verdict.accident:
@@ -185,7 +186,7 @@ def _grade(text: bytes, chapter: Exercise, to: Path, limits: Limits) -> PieceVer
     return None
 
 
-def _check(text: bytes, chapter: Exercise, limits: Limits) -> PieceVerdict:
+def _check(text: bytes, chapter: Exercise, limits: Limits) -> Verdict:
     """Check a piece in a folder that names no student: another one may have the same code, and see the path
     in what it prints. If the grader fails, the verdict says so, and the other pieces still get theirs."""
     try:
@@ -193,14 +194,15 @@ def _check(text: bytes, chapter: Exercise, limits: Limits) -> PieceVerdict:
             path = Path(folder).resolve() / chapter.piece
             path.write_bytes(text)
             # A report of mydb prefers the lines that are new in this chapter.
-            earlier = chapter.starter_text if chapter.key in MYDB_STEPS else ""
-            verdict = check_piece(
-                chapter, path, earlier=earlier, optional=False, **msgspec.structs.asdict(limits)
+            earlier = chapter.starter_text if chapter.starts_as_copy else ""
+            options = CheckOptions(
+                previous_text=earlier, run_optional=False, **msgspec.structs.asdict(limits)
             )
+            verdict = check_piece(chapter, path, options)
     except Exception as error:
         said = (str(error) if isinstance(error, KvlabError) else described(error)).splitlines()[-1]
-        return replace(unchecked(chapter, chapter.piece, limits.seed), broken=said)
-    if isinstance(chapter, ProjectExercise) and limits.seed != 1:
+        return replace(chapter.empty_verdict(chapter.piece, limits.seed), broken=said)
+    if chapter.is_design and limits.seed != 1:
         verdict = replace(verdict, checks=tuple(map(_without_seed, verdict.checks)))
     return replace(verdict, piece=chapter.piece)
 

@@ -8,11 +8,11 @@ from collections.abc import Iterator, Sequence
 
 import msgspec
 
-from kvlab.course.chapters import Chapter
 from kvlab.course.engine.counterexample_text import counterexample_lines
 from kvlab.course.exercise_interface import Exercise
-from kvlab.course.mydb.task import EARLIER, Task
-from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
+from kvlab.course.mydb.step import MydbStep
+from kvlab.course.mydb.task import EARLIER
+from kvlab.course.verdict import Check, CheckOutcome, Failure, Verdict
 from kvlab.course.verdict_text import ROWS, Line
 from kvlab.explain.text.rows import COLUMNS
 from kvlab.grade.batch import Graded
@@ -71,14 +71,14 @@ class Understood(msgspec.Struct, frozen=True):
     """The check that most students failed comes first."""
     common: list[CommonFailure]
     """The commonest one comes first."""
-    designs: list[PieceVerdict]
+    designs: list[Verdict]
     """For a project: the verdicts of the designs that could be measured, the most points first."""
     stuck: list[tuple[str, int]]
     """For mydb: the rule of each milestone, and how many files pass all before it, but not this one."""
 
 
-def first_wrong(verdict: PieceVerdict) -> Check | None:
-    in_order = verdict.failures if verdict.milestones else verdict.checks
+def first_wrong(verdict: Verdict) -> Check | None:
+    in_order = verdict.failures if verdict.progress.milestones else verdict.checks
     return next((check for check in in_order if check.outcome in _WRONG), None)
 
 
@@ -112,14 +112,12 @@ def _one_for_each_team(done: Sequence[Graded], chapter: Exercise) -> Iterator[Gr
         seen |= paths
 
 
-def _stuck(of: Exercise, verdicts: Sequence[PieceVerdict]) -> list[tuple[str, int]]:
-    if isinstance(of, Chapter) or not isinstance(of.project, Task):
-        return []
-    files = Counter(verdict.current.name for verdict in verdicts if verdict.current)
-    return [(milestone.rule, files[milestone.name]) for milestone in of.project.required]
+def _stuck(of: Exercise, verdicts: Sequence[Verdict]) -> list[tuple[str, int]]:
+    files = Counter(verdict.progress.current.name for verdict in verdicts if verdict.progress.current)
+    return [(milestone.rule, files[milestone.name]) for milestone in of.required_milestones]
 
 
-def _missed(verdicts: Sequence[PieceVerdict]) -> list[Missed]:
+def _missed(verdicts: Sequence[Verdict]) -> list[Missed]:
     checks = [check for one in verdicts for check in one.checks]
     failed = Counter((check.name, check.rule) for check in checks if check.outcome in _WRONG)
     ran = sum(one.problem is None for one in verdicts)
@@ -140,23 +138,23 @@ def _common(chapter: Exercise, done: Sequence[Graded], names: set[str]) -> Itera
     )
     for topic in topics[:FAILURES_SHOWN]:
         failures = [check.failure for check, _ in by_topic[topic] if check.failure]
-        likely = next((one.likely for one in failures if one.likely and isinstance(chapter, Chapter)), "")
+        likely = next((one.likely for one in failures if one.likely and not chapter.is_design), "")
         yield CommonFailure(topic, len(by_topic[topic]), _example(chapter, by_topic[topic], names), likely)
 
 
 def _topic(of: Exercise, check: Check) -> Topic:
     """One check of mydb runs those of earlier chapters. Its failure is about the one that has failed."""
-    if isinstance(of, Chapter):
-        return Topic(of.number, check.name, check.rule)
+    if not of.is_design:
+        return Topic(int(of.key), check.name, check.rule)
     is_crash = check.outcome is not CheckOutcome.FAILED
-    if not isinstance(of.project, Task):
+    if not isinstance(of, MydbStep):
         return Topic(0, check.name, check.rule, is_crash)
     found = check.failure and check.failure.counterexample
-    for chapter, earlier in of.project.earlier:
+    for chapter, earlier in of.earlier:
         if found and check.name == EARLIER and found.check.startswith(earlier.rule):
             return Topic(chapter, earlier.check, earlier.rule, is_crash)
-    rule = of.project.milestone(check.milestone).rule if check.milestone else check.rule
-    return Topic(of.project.chapter, check.name, rule, is_crash)
+    rule = of.milestone(check.milestone).rule if check.milestone else check.rule
+    return Topic(of.chapter, check.name, rule, is_crash)
 
 
 def _example(of: Exercise, failed: Sequence[tuple[Check, Submission]], names: set[str]) -> list[Line]:

@@ -6,8 +6,10 @@ from pathlib import Path
 
 import msgspec
 
-from kvlab.course.exercise_interface import PROJECT_ENDING, Exercise, short_label
-from kvlab.course.projects.project import MYDB
+from kvlab.course.catalog import short_label
+from kvlab.course.exercise_interface import Exercise
+from kvlab.course.mydb.registry import MYDB
+from kvlab.course.projects.registry import PROJECT_ENDING
 from kvlab.course.verdict import Key
 from kvlab.errors import UserError
 from kvlab.grade.roster.lookup import Names, Student

@@ -7,8 +7,9 @@ from pathlib import Path
 import msgspec
 from msgspec.structs import replace
 
-from kvlab.course.exercise_interface import Exercise, exercise
-from kvlab.course.projects.project import MYDB
+from kvlab.course.catalog import find_exercise
+from kvlab.course.exercise_interface import Exercise
+from kvlab.course.mydb.registry import MYDB
 from kvlab.course.verdict import Key
 from kvlab.errors import UserError
 from kvlab.grade.class_sanity_checks import choose_assignment, implausible
@@ -82,7 +83,7 @@ def chosen(numbers: Sequence[Key]) -> list[Exercise]:
     """Return the exercises that you named, each once. Raises UserError if two have the same piece."""
     found: dict[str, Exercise] = {}
     keys = [key for typed in numbers for key in (MYDB if typed == ALL_OF_MYDB else [typed])]
-    for one in map(exercise, keys):
+    for one in map(find_exercise, keys):
         if (other := found.setdefault(one.piece, one)).found_by != one.found_by:
             raise UserError(
                 f"{other.found_by} and {one.found_by} both ask for {one.piece}. Grade one at a time"

@@ -13,7 +13,8 @@ from pathlib import Path
 import msgspec
 
 from kvlab.course import verdict_json
-from kvlab.course.exercise_interface import PROJECT_ENDING, exercise, unchecked
+from kvlab.course.catalog import find_exercise
+from kvlab.course.projects.registry import PROJECT_ENDING
 from kvlab.course.verdict import Failure, Key
 from kvlab.grade.batch import Graded, Limits, grade_all
 from kvlab.grade.manual_review import SavedAnswers
@@ -43,7 +44,7 @@ class Settings(msgspec.Struct, frozen=True):
 def grade(folder: Path, settings: Settings, home: Path = Path()) -> Graded:
     """Find and check the pieces as `kvlab grade` does. A missing piece has a verdict, too."""
     chapters = [
-        exercise(str(home / key) if key.endswith(PROJECT_ENDING) else key)
+        find_exercise(str(home / key) if key.endswith(PROJECT_ENDING) else key)
         for key in map(str, settings.chapters)
     ]
     files = [SubmittedFile(file, folder, file.path) for file in files_in(folder)]
@@ -58,7 +59,7 @@ def grade(folder: Path, settings: Settings, home: Path = Path()) -> Graded:
     got = f"this file is missing. You handed in {mine.handed_in or 'nothing'}"
     for one in required(chapters, mine.versions):
         why = Failure(got=got, file=one.piece)
-        missing = unchecked(one, one.piece, settings.seed, why)
+        missing = one.empty_verdict(one.piece, settings.seed, why)
         done.verdicts[one.key] = done.verdicts.pop(one.key, missing)
     return done
 

@@ -21,11 +21,12 @@ import msgspec
 from kvlab.course.chapters import chapter
 from kvlab.course.exercise_interface import Exercise
 from kvlab.course.mydb.mutation.question import ChoiceQuestion, FileQuestions, Wanted
-from kvlab.course.projects.project import MYDB
+from kvlab.course.mydb.registry import MYDB
 from kvlab.course.runner.question_process import search_in_a_process
 from kvlab.errors import UserError
 from kvlab.grade.batch import Graded, Limits, fingerprint
 from kvlab.grade.exams import generate
+from kvlab.grade.tracks import OTHER_WAY
 from kvlab.text.textfile import text_of
 
 TRIES = 3
@@ -53,7 +54,7 @@ class Sheet(NamedTuple):
 
 def with_questions(exercises: Sequence[Exercise]) -> Sequence[Exercise]:
     """Return those that can have sheets. Raises UserError if none can."""
-    if found := [of for of in exercises if of.key in MYDB]:
+    if found := [of for of in exercises if of.has_file_questions]:
         return found
     raise UserError(
         f"--questions is for {MYDB[0]} to {MYDB[-1]}, and none of them is graded here. Nothing was written. "
@@ -111,9 +112,9 @@ def _search(one: Graded, of: Exercise, seed: str, saved: Path, limits: Limits) -
         return FileQuestions(problem="kvlab has no file of yours")
     if one.submission.doubts:
         return FileQuestions(problem="it isn't certain which file is yours")
-    if verdict is None or not verdict.milestones:
+    if verdict is None or not verdict.progress.milestones:
         return FileQuestions(problem="the checks couldn't run on it")
-    failed = tuple(milestone.name for milestone in verdict.milestones if not milestone.passed)
+    failed = tuple(milestone.name for milestone in verdict.progress.milestones if not milestone.passed)
     earlier = text_of(one.submission.earlier.get(of.key, b""))
     wanted = Wanted(seed=seed, earlier=earlier, failed=failed, with_accounts=True)
     path = saved / f"{fingerprint(data + msgspec.json.encode(wanted), of, limits)}.questions"
@@ -126,7 +127,7 @@ def _search(one: Graded, of: Exercise, seed: str, saved: Path, limits: Limits) -
 
 
 def _from_the_exam(of: Exercise, count: int, random: Random) -> Iterator[ChoiceQuestion]:
-    its_chapter = chapter(MYDB.index(str(of.key)) + 1)
+    its_chapter = chapter(int(OTHER_WAY[of.key]))
     for template in random.sample(generate.paper_templates(its_chapter), count):
         one = generate.question(its_chapter, template, random.randrange(2**32))
         yield ChoiceQuestion(

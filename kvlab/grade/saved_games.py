@@ -17,7 +17,8 @@ from typing import Literal
 
 import msgspec
 
-from kvlab.course.exercise_interface import Exercise, ProjectExercise, exercises
+from kvlab.course.catalog import exercises
+from kvlab.course.exercise_interface import Exercise
 from kvlab.course.released_files import is_given
 from kvlab.grade.batch import Limits, fingerprint
 from kvlab.grade.submissions import Submission
@@ -60,7 +61,7 @@ class Win(msgspec.Struct):
 
 def wins_in(mine: Submission, named: Sequence[Exercise]) -> Iterator[Win]:
     """Yield a student's games: those of the exercises that you have `named`, or else all."""
-    known = [of for of in (*named, *exercises().values()) if of.has_level or isinstance(of.key, int)]
+    known = [of for of in (*named, *exercises().values()) if of.has_level or of.breaks]
     # mydb-3 has the game of chapter 3.
     keys = {key for of in named for key in (of.key, OTHER_WAY.get(of.key))}
     for one in (one for one in mine.files if one.is_game):
@@ -112,8 +113,7 @@ def replay_all(
 
 def _name_of(scenario: bytes, of: Exercise) -> str:
     """Return a file's name that changes whenever the ruling could."""
-    files = of.project.named_files if isinstance(of, ProjectExercise) else []
-    text = b"\0".join([scenario, *(file.read_bytes() for file in files)])
+    text = b"\0".join([scenario, *(file.read_bytes() for file in of.source_files)])
     return f"{fingerprint(text, of, Limits())}.win"
 
 

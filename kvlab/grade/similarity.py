@@ -6,10 +6,10 @@ import hashlib
 import warnings
 from functools import cache
 
-from kvlab.course.exercise_interface import Exercise, ProjectExercise
-from kvlab.course.projects.project import MYDB_STEPS
+from kvlab.course.exercise_interface import Exercise
+from kvlab.course.mydb.registry import SOLUTION_NAMES
 from kvlab.course.released_files import is_starter
-from kvlab.design.examples import AFTER_CHAPTER, example
+from kvlab.design.examples import example
 from kvlab.text.textfile import text_of
 
 REPAIR_LINES_MAX = 10
@@ -20,14 +20,14 @@ def is_begun(text: bytes, chapter: Exercise) -> bool:
     """Return whether a piece has code in it that isn't the starter's, of this version or a released one."""
     if is_starter(chapter, text_of(text)):
         return False
-    if _has_a_starter(chapter):  # a repair may change only a constant
+    if chapter.starter_file:  # a repair may change only a constant
         return code_lines(text) not in (code_lines(chapter.starter_text.encode()), [])
     return code_of(text.strip()) not in (code_of(chapter.starter_text.encode()), code_of(b""))
 
 
 def is_small_repair(text: bytes, chapter: Exercise) -> bool:
     """Return whether a repair adds so few lines to its case that equal ones mean nothing."""
-    if chapter.key in MYDB_STEPS or not _has_a_starter(chapter):
+    if not chapter.needs_repair:
         return False
     return len(code_lines(text)) - _lines_kept(text, chapter) <= REPAIR_LINES_MAX
 
@@ -39,7 +39,7 @@ def own_lines(text: bytes) -> list[str]:
 
 @cache
 def _our_mydb() -> str:
-    return "\n".join(example(name).read_text(encoding="utf-8") for name in AFTER_CHAPTER)
+    return "\n".join(example(name).read_text(encoding="utf-8") for name in SOLUTION_NAMES)
 
 
 @cache
@@ -50,7 +50,7 @@ def _our_mydb_lines() -> frozenset[str]:
 
 def may_be_for(text: bytes, project: Exercise) -> bool:
     """Return whether a design of any name can be work on this project. In a case, it has half the starter."""
-    if project.key in MYDB_STEPS or not _has_a_starter(project):
+    if not project.needs_repair:
         return True
     return 2 * _lines_kept(text, project) >= len(code_lines(project.starter_text.encode()))
 
@@ -59,10 +59,6 @@ def _lines_kept(text: bytes, chapter: Exercise) -> int:
     """Return how many lines of the starter a piece still has."""
     matcher = difflib.SequenceMatcher(None, code_lines(chapter.starter_text.encode()), code_lines(text))
     return sum(block.size for block in matcher.get_matching_blocks())
-
-
-def _has_a_starter(chapter: Exercise) -> bool:
-    return isinstance(chapter, ProjectExercise) and bool(chapter.project.starter)
 
 
 def code_lines(text: bytes) -> list[str]:

@@ -10,10 +10,11 @@ from itertools import pairwise
 
 import msgspec
 
-from kvlab.course.exercise_interface import PROJECT_ENDING, Exercise, ProjectExercise
-from kvlab.course.mydb.task import Task
+from kvlab.course.catalog import short_label
+from kvlab.course.exercise_interface import Exercise
+from kvlab.course.mydb.registry import MYDB_STEPS
 from kvlab.course.progress.file import PROGRESS
-from kvlab.course.projects.project import MYDB_STEPS
+from kvlab.course.projects.registry import PROJECT_ENDING
 from kvlab.course.verdict import Key
 from kvlab.course.workspace_zip import WORKBENCH
 from kvlab.errors import UserError, listed
@@ -191,10 +192,10 @@ def _note_unchanged_mydb(mine: Submission) -> None:
             mine.notes.append(f"the file of {key} is the same as that of {before}")
 
 
-def _steps_of_mydb(named: Sequence[Exercise]) -> list[ProjectExercise]:
+def _steps_of_mydb(named: Sequence[Exercise]) -> list[Exercise]:
     """Return those that count."""
     counted = [of for of in named or all_chapters() if counts(of, named)]
-    return [of for of in counted if isinstance(of, ProjectExercise) and of.key in MYDB_STEPS]
+    return [of for of in counted if of.starts_as_copy]
 
 
 def _lacks_a_chapter(one: SubmittedFile, named: Sequence[Exercise]) -> bool:
@@ -241,7 +242,7 @@ def _add_designs(
     mine: Submission, found: dict[Key, list[SubmittedFile]], named: Sequence[Exercise], answers: SavedAnswers
 ) -> None:
     """Take `mine.py` for a project's piece, in each attempt in which no file with its name is begun."""
-    projects = [one for one in named if isinstance(one, ProjectExercise)]
+    projects = [one for one in named if one.is_design]
     handouts = {of.key: _other_handouts(mine, of) for of in projects}
     begun = {
         (of.key, one.attempt): one.inside[-1]
@@ -251,11 +252,11 @@ def _add_designs(
     }
     for one in (one for one in mine.files if projects and _is_unnamed_design(one, named)):
         possible = [of for of in projects if one.file.place_in(handouts[of.key]) is None]
-        possible = [of for of in possible if of.key not in MYDB_STEPS or _mydb_folder(one) in ("", of.key)]
+        possible = [of for of in possible if not of.starts_as_copy or _mydb_folder(one) in ("", of.key)]
         fitting = [of for of in possible if may_be_for(one.file.content, of)]
         without_work = [of for of in possible if (of.key, one.attempt) not in begun]
-        is_the_only_choice = len(projects) == 1 or (len(fitting) == 1 and fitting[0].project.starter)
-        if any(of.key in MYDB_STEPS for of in fitting):  # any design fits, also one from `kvlab new`
+        is_the_only_choice = len(projects) == 1 or (len(fitting) == 1 and fitting[0].needs_repair)
+        if any(of.starts_as_copy for of in fitting):  # any design fits, also one from `kvlab new`
             is_the_only_choice = len(projects) == 1 and bool(own_lines(one.file.content))
         is_from_the_workbench = one.file.path[-2:-1] == (WORKBENCH,)  # each download of the site has those
         left_out = f"{one.inside[-1]} isn't graded, because"
@@ -277,14 +278,14 @@ def _is_unnamed_design(one: SubmittedFile, named: Sequence[Exercise]) -> bool:
     if _lacks_a_chapter(one, named):  # `_add_mydb` has dealt with it
         return False
     meant = chapter_meant(name, named), chapter_of(name, one.file.content, named)
-    return not any(isinstance(of, ProjectExercise) for of in meant)
+    return not any(of and of.is_design for of in meant)
 
 
 def _ask_which(
-    mine: Submission, one: SubmittedFile, projects: Sequence[ProjectExercise], answers: SavedAnswers
-) -> ProjectExercise | None:
+    mine: Submission, one: SubmittedFile, projects: Sequence[Exercise], answers: SavedAnswers
+) -> Exercise | None:
     """Return the project that a person has named for this design, or ask for it. Raises UserError."""
-    what, names = "/".join(one.file.path), [of.name for of in projects]
+    what, names = "/".join(one.file.path), [short_label(of.key) for of in projects]
     if what == one.upload.whole:  # under that name, we may ask whose it is
         what += ": project"
     if not (answer := answers.about(what, [one.file])):
@@ -302,8 +303,8 @@ def _ask_which(
     raise UserError(f"{answers.path}: {what}, {answer}\nWrite {listed([*names, 'ignore'], 'or')}")
 
 
-def _means(answer: str, of: ProjectExercise) -> bool:
-    return joined(answer) in map(joined, (of.name, of.key, of.label, of.piece, of.module))
+def _means(answer: str, of: Exercise) -> bool:
+    return joined(answer) in map(joined, (short_label(of.key), str(of.key), of.label, of.piece, of.module))
 
 
 def _other_handouts(mine: Submission, project: Exercise) -> set[Place]:
@@ -348,11 +349,7 @@ def _piece_in(
 
 def _without_solution(mine: Submission, chapter: Exercise, found: list[SubmittedFile]) -> list[SubmittedFile]:
     """Leave out what `kvlab solution 3 > solution.py` has saved next to the student's own piece."""
-    if not isinstance(chapter, ProjectExercise):
-        solution = chapter.file("solution.py")
-    elif isinstance(chapter.project, Task):
-        solution = chapter.project.solution_file
-    else:
+    if (solution := chapter.solution_file) is None:
         return found
     has_own, kept = any(chapter_named(one.inside[-1]) for one in found), []
     for one in found:
@@ -442,7 +439,7 @@ def _supersede(
     elif "?" in old.upload.attempt + new.upload.attempt:
         said = "kvlab can't read the date of each attempt. Answer `ignore` for the older ones"
         mine.doubts |= {"/".join(either.file.path): said for either in (old, new)}
-    elif isinstance(chapter, ProjectExercise) and _says(old, chapter) and not _is_named(new, chapter):
+    elif chapter.is_design and _says(old, chapter) and not _is_named(new, chapter):
         what = "/".join(new.file.path)  # it may only be an experiment
         is_confirmed = _means(answers.given(what), chapter) or answers.is_ok(what, [new.file])
         if not is_confirmed:

@@ -6,7 +6,7 @@ Each has its own checks and points. Where both are graded, they are alternatives
 from collections.abc import Collection, Mapping, Sequence
 
 from kvlab.course.exercise_interface import Exercise
-from kvlab.course.projects.project import MYDB
+from kvlab.course.mydb.registry import MYDB
 from kvlab.course.verdict import Key
 
 ALL_OF_MYDB = "mydb"
@@ -24,7 +24,7 @@ def required(named: Sequence[Exercise], done: Collection[Key]) -> list[Exercise]
 def one_for_each_chapter(named: Sequence[Exercise]) -> list[Exercise]:
     """Return these exercises, but of two alternatives only the piece."""
     keys = {of.key for of in named}
-    return [of for of in named if not (of.key in MYDB and OTHER_WAY[of.key] in keys)]
+    return [of for of in named if not (of.is_design and OTHER_WAY.get(of.key) in keys)]
 
 
 def best_score(of: Exercise, named: Sequence[Exercise], scores: Mapping[Key, float]) -> float | None:

@@ -7,7 +7,7 @@ from typing import Any
 from kvlab import stages
 from kvlab.config import ClusterConfig, OwnCode, usual_for
 from kvlab.config_check import checked
-from kvlab.course.mydb.step_files import mydb_file
+from kvlab.course.mydb.registry import step_of_file
 from kvlab.stage import Stage
 
 DEFAULTS: dict[str, Any] = {"timeout_ms": 1500, "vnodes": 8}
@@ -23,7 +23,7 @@ def defaults_for(stage: int | Stage) -> dict[str, Any]:
     row, chosen = stages.find(stage), DEFAULTS | usual_for(stage)
     if row.ring and not row.replicated:  # its tour is why a server has as many tokens as everywhere else
         del chosen["vnodes"]
-    if row.calls and (file := mydb_file(row.file)):
+    if row.calls and (file := step_of_file(row.file)):
         chosen["nodes"] = file.nodes
     return chosen
 

@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from kvlab.course.mydb.task import task
+from kvlab.course.mydb.step import mydb
 from kvlab.design.loader import declared
 from kvlab.lab.cluster_lifecycle import Runner
 from kvlab.lab.defaults import default_config
@@ -73,7 +73,7 @@ def movie(driver: Driver) -> str:
 def slide(chapter: int) -> Canvas:
     """Return one moment of a chapter's bad day, with our solution under the name of the reader's file."""
     with TemporaryDirectory() as folder:
-        file = shutil.copyfile(task(chapter).solution_file, Path(folder, task(chapter).piece))
+        file = shutil.copyfile(mydb(chapter).solution_file, Path(folder, mydb(chapter).piece))
         driver = SimDriver(SimWorld(default_config(declared(file))))
         return asyncio.run(scenes_of(driver, ["enter"] * SLIDES[chapter]))[-1][-1]
 

@@ -20,16 +20,18 @@ from typing import Any
 import msgspec
 from msgspec.structs import replace
 
+from kvlab.course.catalog import find_design_exercise
+from kvlab.course.design_exercise import DesignExercise
 from kvlab.course.engine import status_text
 from kvlab.course.engine.check_parts import slowest
 from kvlab.course.engine.part_executor import Activity
 from kvlab.course.engine.reuse_results import still_valid
-from kvlab.course.exercise_interface import ProjectExercise, exercise, unchecked
 from kvlab.course.mydb.mutation.question import COUNT, Wanted
-from kvlab.course.mydb.task import Task, task_named
+from kvlab.course.mydb.step import mydb_step
 from kvlab.course.pieces import loader
-from kvlab.course.runner.project_checker import Grading
-from kvlab.course.verdict import Check, CheckOutcome, Checkpoint, Hotspot, PartResults, PieceVerdict
+from kvlab.course.runner.job import CheckOptions
+from kvlab.course.runner.project_checker import DesignChecker
+from kvlab.course.verdict import Check, CheckOutcome, Checkpoint, Hotspot, PartResults, Verdict
 from kvlab.explain.events.selection import Recording
 from kvlab.explain.pipeline import collecting_recordings
 from kvlab.text.textfile import read_text
@@ -50,10 +52,8 @@ class Design(msgspec.Struct, frozen=True):
     """The one from its last check."""
 
     @property
-    def of(self) -> ProjectExercise:
-        found = exercise(self.chapter)
-        assert isinstance(found, ProjectExercise)
-        return found
+    def of(self) -> DesignExercise:
+        return find_design_exercise(self.chapter)
 
 
 class Request(msgspec.Struct, frozen=True, rename="camel"):
@@ -84,7 +84,7 @@ class DesignChecks:
 
     def __init__(self, folder: Path, tell: Callable[[str], object], is_wanted: Callable[[], bool]) -> None:
         self._folder, self._tell, self._is_wanted = folder, tell, is_wanted
-        self._begun: dict[Design, Grading] = {}  # one at most. It has the run of a part that has failed
+        self._begun: dict[Design, DesignChecker] = {}  # one at most. It has the run of a part that has failed
         self._recorded: dict[str, list[Recording]] = {}  # of the last text that was explained
 
     def ask(self, method: str, request: str) -> str:
@@ -119,7 +119,7 @@ class DesignChecks:
         try:
             check = grading.run_part(next(one for one in grading.parts if one.name == request.part), tell)
         except PieceError as error:
-            verdict = unchecked(design.of, grading.piece, grading.seed)
+            verdict = design.of.empty_verdict(grading.piece, grading.options.seed)
             verdict = replace(verdict, problem=loader.failure_of(error))
             return {"passed": False, "verdict": _view(request, verdict, None)}
         shown = {"passed": check.passed, "measurement": check.measurement, "hotspot": check.hotspot}
@@ -147,7 +147,7 @@ class DesignChecks:
         """
         design, explained = request.design, dict[str, Check]()
         grading = self._continued(design)
-        self._begun.clear()  # a Grading gives one verdict
+        self._begun.clear()  # a checker gives one verdict
         grading.on_result = explained.__setitem__
         with collecting_recordings() as recordings:
             verdict = grading.verdict(PartResults(read_text(grading.piece), request.checks))
@@ -159,7 +159,7 @@ class DesignChecks:
 
     def bad_day(self, request: Request) -> dict[str, Any]:
         """Run only this step's bad day. Say how it ends, with its `run`, or that it has `survived`."""
-        grading = self._grading(request.design, only=[task_named(request.design.chapter).bad_day])
+        grading = self._grading(request.design, only=[mydb_step(request.design.chapter).bad_day])
         with collecting_recordings() as recordings:
             verdict = grading.verdict()
         if not verdict.checks or verdict.checks[0].outcome is CheckOutcome.TO_DO:
@@ -185,39 +185,34 @@ class DesignChecks:
         wanted = Wanted(
             seed=str(request.seed), earlier=design.earlier, count=1 if request.is_first else COUNT
         )
-        return questions_view(task_named(design.chapter), design.text, wanted)
+        return questions_view(mydb_step(design.chapter), design.text, wanted)
 
     def _saved(self, design: Design) -> Path:
         path = self._folder / f"{design.of.module}.py"
         path.write_text(design.text, encoding="utf-8")
         return path
 
-    def _continued(self, design: Design) -> Grading:
+    def _continued(self, design: Design) -> DesignChecker:
         """Return the checks that this worker has begun for this design, or else new ones."""
         self._saved(design)  # another request may have replaced the file
         if design not in self._begun:
             self._begun = {design: self._grading(design)}
         return self._begun[design]
 
-    def _grading(self, design: Design, only: Sequence[str] = ()) -> Grading:
-        return Grading(
-            design.of,
-            self._saved(design),
-            only=only,
-            whole=False,
-            earlier=design.earlier,
-            checkpoint=Checkpoint.from_json(design.checkpoint),
-        )
+    def _grading(self, design: Design, only: Sequence[str] = ()) -> DesignChecker:
+        checkpoint = Checkpoint.from_json(design.checkpoint)
+        options = CheckOptions(only=only, run_all=False, previous_text=design.earlier, checkpoint=checkpoint)
+        return DesignChecker(design.of, self._saved(design), options)
 
 
-def _view(request: Request, verdict: PieceVerdict, run: RunView | None) -> dict[str, Any]:
+def _view(request: Request, verdict: Verdict, run: RunView | None) -> dict[str, Any]:
     """A failure without a `run` is explained in `lines`."""
     of, verdict = request.design.of, replace(verdict, seconds=request.seconds)
     if verdict.problem is not None:
         run = check_views.view_of_problem(verdict.problem)
     view = verdict_view(of, verdict) | milestone_view(verdict, request.design.text)
-    if isinstance(of.project, Task) and verdict.passed:
-        view |= _survived(verdict.checks[of.project.check_names.index(of.project.bad_day)])
+    if verdict.passed and (bad_day := next((check for check in verdict.checks if check.scenario), None)):
+        view |= _survived(bad_day)
     lines = [] if run else lines_of_verdict(verdict, request.columns)
     return view | {"run": run, "lines": lines, "slow": _hotspot_view(verdict.hotspot)}
 

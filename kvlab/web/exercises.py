@@ -6,7 +6,6 @@ the page ends the worker and starts another one, and the figures live on.
 
 from __future__ import annotations
 
-import ast
 import re
 from collections.abc import Callable
 from pathlib import Path
@@ -15,15 +14,16 @@ from typing import Any
 import msgspec
 
 from kvlab.course import breaking, measuring, predict, workspace_zip
-from kvlab.course.chapters import rule_and_likely
+from kvlab.course.catalog import exercises, find_exercise, missing_feature_error
+from kvlab.course.chapters import Chapter
 from kvlab.course.curriculum import Noted
 from kvlab.course.digests import names_code
-from kvlab.course.exercise_interface import Exercise, ProjectExercise, exercise, exercises
-from kvlab.course.mydb.task import task_named
+from kvlab.course.exercise_interface import Exercise
 from kvlab.course.pieces import loader
 from kvlab.course.progress.file import FROM, PROGRESS, done_in
 from kvlab.course.released_files import is_given, is_starter
 from kvlab.course.runner import piece_checker
+from kvlab.course.runner.job import CheckOptions
 from kvlab.course.verdict import Check, Key
 from kvlab.design.examples import EXAMPLES, UNFINISHED
 from kvlab.errors import KvlabError, UserError
@@ -49,28 +49,19 @@ def about(number: Key) -> dict[str, Any]:
 
     `make site` writes it to a file (pack.py).
     """
-    chapter = exercise(number)
+    chapter = find_exercise(number)
     shown = {
         "title": chapter.title,
         "file": chapter.piece,
         "folder": Path(chapter.place).name,
         "starter": chapter.starter_text,
         "hints": hints_view(chapter.hints),
+        "rules": chapter.check_rules,
     }
-    if isinstance(chapter, ProjectExercise):
-        rules = [spec.rule for spec in chapter.project.checks]
-        return {**shown, "rules": rules, "after": rewrapped(chapter.project.after, UNBROKEN)}
-    checks = ast.parse(chapter.checks.read_text(encoding="utf-8")).body
-    return {
-        **shown,
-        "scenario": chapter.file("break.scenario").read_text(encoding="utf-8"),
-        "rules": [
-            rule_and_likely(ast.get_docstring(check) or "")[0]
-            for check in checks
-            if isinstance(check, ast.FunctionDef) and check.name in chapter.check_names
-        ],
-        "guess": msgspec.to_builtins(chapter.estimate),
-    }
+    if not isinstance(chapter, Chapter):
+        return {**shown, "after": rewrapped(chapter.after, UNBROKEN)}
+    scenario = chapter.file("break.scenario").read_text(encoding="utf-8")
+    return {**shown, "scenario": scenario, "guess": msgspec.to_builtins(chapter.estimate)}
 
 
 class Exercises:
@@ -82,9 +73,10 @@ class Exercises:
 
     def solution(self, number: Key) -> str:
         """Return our piece of a chapter, or our file of a step of mydb."""
-        if isinstance(number, str):
-            return task_named(number).solution_file.read_text(encoding="utf-8")
-        return loader.chapter(number).file("solution.py").read_text(encoding="utf-8")
+        exercise = find_exercise(number)
+        if exercise.solution_file is None:
+            raise missing_feature_error(exercise, "solution")
+        return exercise.solution_file.read_text(encoding="utf-8")
 
     def check(
         self, number: int, text: str, report: Callable[[Any], object] = lambda _: None, columns: int = COLUMNS
@@ -100,7 +92,7 @@ class Exercises:
         def hear(check: Check) -> None:
             report(square_of(check) | {"lines": lines_of_check(check, columns)})
 
-        verdict = piece_checker.PieceRun(chapter, path, whole=False, report=hear).grade()
+        verdict = piece_checker.PieceChecker(chapter, path, CheckOptions(run_all=False), hear).verdict()
         return verdict_view(chapter, verdict) | {"lines": lines_of_verdict(verdict, columns)}
 
     def predict(self, number: int) -> list[dict[str, Any]]:
@@ -180,7 +172,7 @@ class Exercises:
         found, done = [], done_in(text_of(files[PROGRESS]))
         for of in known:
             work = {"number": of.key, "file": of.piece, "folder": Path(of.place).name}
-            has_level = not isinstance(of, ProjectExercise) or of.project.level
+            has_level = of.breaks or of.has_level
             names = {"text": of.piece} | ({"scenario": "break.scenario"} if has_level else {})
             for key, name in names.items():
                 place = f"{of.place}/{name}"

@@ -12,11 +12,12 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from kvlab.course.exercise_interface import exercise, mydb
+from kvlab.course.catalog import find_exercise
 from kvlab.course.finale.attack_progress import AttackProgress
 from kvlab.course.finale.check_groups import checks_by_group, passed_groups
 from kvlab.course.finale.final_fuzz import LAST_CHAPTER, LAST_STEP, SEEDS, cluster_of
 from kvlab.course.finale.result_image import Card, design_card, drawn, parts_of
+from kvlab.course.mydb.step import mydb
 from kvlab.errors import KvlabError, UserError
 from kvlab.explain.pipeline import collecting_recordings
 from kvlab.fuzz import report
@@ -36,7 +37,7 @@ DAYS_PER_FILM = 11
 SHOP = FigurePlan(
     task="Plum's shop runs on your database. Kill two servers that have the cart, and go on shopping.",
     how="Click a server to kill or restart it, or a cable to cut it.",
-    config={"nodes": mydb(LAST_CHAPTER).project.nodes},
+    config={"nodes": mydb(LAST_CHAPTER).nodes},
     phones=PHONES,
 )
 
@@ -45,7 +46,7 @@ class Finale(Workbench):
     """An answer with a `problem` or `has_failed` ends the attack, and there is no card."""
 
     def __init__(self, step: str = LAST_STEP) -> None:
-        self._step, self.file = step, Path(exercise(step).piece)
+        self._step, self.file = step, Path(find_exercise(step).piece)
 
     def begin(self) -> dict[str, Any]:
         try:

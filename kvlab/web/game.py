@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 from msgspec.structs import replace
 
-from kvlab.course.chapters import Chapter, chapters
-from kvlab.course.exercise_interface import exercise
+from kvlab.course.catalog import find_exercise
+from kvlab.course.chapters import chapters
 from kvlab.course.verdict import Key
 from kvlab.errors import UserError
 from kvlab.game import move_history as rules
@@ -133,7 +133,7 @@ class Game:
 
 
 def new_play(number: Key, *, second: bool = False) -> GameController:
-    return GameController(level_of(exercise(number), second=second))
+    return GameController(level_of(find_exercise(number), second=second))
 
 
 def on_a_page(play: GameController, saved_win: str = "") -> GameController | CaseGame:
@@ -221,7 +221,7 @@ def about(number: Key, *, second: bool = False) -> dict[str, Any]:
 
     `make site` writes it to a file (publish/bundle/game_openings.py).
     """
-    of, game = exercise(number), Game()
+    of, game = find_exercise(number), Game()
     first = game.open(number, second=second).view
     game.close()
     return {
@@ -230,5 +230,5 @@ def about(number: Key, *, second: bool = False) -> dict[str, Any]:
         "name": f"{number}b" if second else str(number),
         "first": msgspec.to_builtins(first),
         "place": {"file": of.piece, "folder": Path(of.place).name},
-        "starter": of.file("break.scenario").read_text(encoding="utf-8") if isinstance(of, Chapter) else "",
+        "starter": of.given_files().get("break.scenario", ""),
     }

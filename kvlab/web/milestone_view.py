@@ -8,20 +8,20 @@ from typing import Any
 import msgspec
 
 from kvlab.course.mydb import milestone_text
-from kvlab.course.verdict import CheckOutcome, PieceVerdict
+from kvlab.course.verdict import CheckOutcome, Verdict
 
 
-def milestone_view(verdict: PieceVerdict, text: str) -> dict[str, Any]:
+def milestone_view(verdict: Verdict, text: str) -> dict[str, Any]:
     """Return the `milestone` that this text is at. The page draws a square for each of the `checks`."""
-    if (checkpoint := verdict.checkpoint) is None:
+    if (checkpoint := verdict.progress.checkpoint) is None:
         return {}
-    is_next, optional = milestone_text.shows_task(verdict), verdict.optional
+    is_next, optional = milestone_text.shows_task(verdict), verdict.progress.optional
     squares = [{"rule": one.rule, "outcome": one.outcome.value} for one in milestone_text.required(verdict)]
     if is_next:
-        squares[verdict.reached]["outcome"] = CheckOutcome.TO_DO.value
+        squares[verdict.progress.reached]["outcome"] = CheckOutcome.TO_DO.value
     marks_lines = checkpoint.passing_text and not (verdict.passed or is_next)
     milestone = {
-        "reached": verdict.reached,
+        "reached": verdict.progress.reached,
         "isNext": is_next,
         "soFar": milestone_text.so_far(verdict.first or optional),
         "measurement": msgspec.to_builtins(optional and optional.measurement),
@@ -41,11 +41,11 @@ def changed_lines(before: str, after: str) -> list[int]:
     return numbers
 
 
-def _said(verdict: PieceVerdict) -> str:
+def _said(verdict: Verdict) -> str:
     if verdict.passed:
         said = milestone_text.all_passed(verdict)
-        if verdict.optional is None:
+        if verdict.progress.optional is None:
             return said
-        return f"{said}. The optional one {'passes too' if verdict.optional.passed else 'is left'}"
+        return f"{said}. The optional one {'passes too' if verdict.progress.optional.passed else 'is left'}"
     position = milestone_text.position(verdict)
-    return f"{position}. It has passed before" if verdict.has_regressed else position
+    return f"{position}. It has passed before" if verdict.progress.has_regressed else position

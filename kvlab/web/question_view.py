@@ -7,10 +7,10 @@ from typing import Any
 from kvlab.course.mydb.mutation.fallback import usual_questions
 from kvlab.course.mydb.mutation.question import COUNT, INTRO, ChoiceQuestion, MutantQuestion, Wanted
 from kvlab.course.mydb.mutation.search import questions_about
-from kvlab.course.mydb.task import Task
+from kvlab.course.mydb.step import MydbStep
 
 
-def questions_view(task: Task, text: str, wanted: Wanted) -> dict[str, Any]:
+def questions_view(task: MydbStep, text: str, wanted: Wanted) -> dict[str, Any]:
     """If all are wanted, the chapter's usual ones fill up."""
     found = questions_about(task, text, wanted)
     usual = usual_questions(task.chapter, found.missing) if wanted.count == COUNT else []

@@ -21,7 +21,7 @@ from textual.geometry import Size
 from textual.message import Message
 
 from kvlab.config import ClusterConfig
-from kvlab.course.mydb.task import task
+from kvlab.course.mydb.step import mydb
 from kvlab.design.loader import declared
 from kvlab.lab.app import LabApp, run_lab
 from kvlab.lab.crash_report import LabCrashed
@@ -95,7 +95,7 @@ async def open_lab(stage: int, texts: str = "{}") -> None:
 
 async def open_mydb(chapter: int, text: str) -> None:
     """Run the lab with this text as the reader's database, on as many servers as its chapter has."""
-    of = task(chapter)
+    of = mydb(chapter)
     config = default_config(declared(_saved(of.piece, text)))
     await _run(replace(config, nodes=of.nodes, timeout_ms=of.timeout_ms))
 

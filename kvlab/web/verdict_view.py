@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Any
 
 import msgspec
 
-from kvlab.course.chapters import ExerciseHint
-from kvlab.course.exercise_interface import Exercise
-from kvlab.course.projects.project import MYDB_STEPS
+from kvlab.course.exercise_interface import Exercise, ExerciseHint
 from kvlab.course.runner.choose_hint import hints_for
-from kvlab.course.verdict import Check, PieceVerdict
+from kvlab.course.verdict import Check, Verdict
 from kvlab.course.verdict_text import (
+    Layout,
     Line,
     about_cap,
     colored,
@@ -27,7 +27,7 @@ COLUMNS = 78
 """The width of the messages. A page asks for fewer columns if it has less room."""
 
 
-def verdict_view(of: Exercise, verdict: PieceVerdict) -> dict[str, Any]:
+def verdict_view(of: Exercise, verdict: Verdict) -> dict[str, Any]:
     found = verdict.problem or (verdict.first and verdict.first.failure)
     return {
         "passed": verdict.passed,
@@ -35,11 +35,11 @@ def verdict_view(of: Exercise, verdict: PieceVerdict) -> dict[str, Any]:
         "line": found.line if found else 0,
         "printed": msgspec.to_builtins(prints_of(verdict) if verdict.passed else Prints()),
         "checks": [square_of(check) for check in verdict.checks],
-        "hints": [] if of.key in MYDB_STEPS else hints_view(hints_for(of, verdict)),
+        "hints": [] if of.milestones else hints_view(hints_for(of, verdict)),
     }
 
 
-def hints_view(hints: list[ExerciseHint]) -> list[dict[str, str]]:
+def hints_view(hints: Sequence[ExerciseHint]) -> list[dict[str, str]]:
     return [{"title": hint.title, "text": rewrapped(hint.text, UNBROKEN)} for hint in hints]
 
 
@@ -47,10 +47,10 @@ def square_of(check: Check) -> dict[str, str]:
     return {"rule": check.rule, "outcome": check.outcome.value}
 
 
-def lines_of_verdict(verdict: PieceVerdict, columns: int) -> list[Line]:
+def lines_of_verdict(verdict: Verdict, columns: int) -> list[Line]:
     """Return the first failure, as lines with colors. The page lists the checks."""
     if verdict.problem is not None or verdict.broken:
-        return verdict_lines(verdict, "", columns=columns)[2:]
+        return verdict_lines(verdict, "", Layout(columns=columns))[2:]
     lines = lines_of_check(verdict.first, columns) if verdict.first else []
     if cap := about_cap(verdict):
         lines += [("", ""), *colored(wrapped(cap, columns=columns))]

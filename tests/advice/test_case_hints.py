@@ -2,8 +2,8 @@
 
 import pytest
 
-from kvlab.course.exercise_interface import our_cases
-from kvlab.course.projects.project import find, projects
+from kvlab.course.catalog import our_cases, our_projects
+from kvlab.course.projects.project import find
 from tests.advice import assert_quoted, claims_in, each_run
 from tests.cases import repairs
 from tests.chapters.claims import assert_passes
@@ -11,7 +11,7 @@ from tests.helpers.seeds import each_seed
 from tests.projects import designs, mistakes
 
 CASES = our_cases()
-PROJECTS = {name: find(name) for name in projects()} | {name: case.project for name, case in CASES.items()}
+PROJECTS = {name: find(name) for name in our_projects()} | {name: case for name, case in CASES.items()}
 AFTERWORDS, HINTS = claims_in("afterwords.toml"), claims_in("hints.toml")
 
 

@@ -8,10 +8,10 @@ from click.testing import CliRunner
 
 from kvlab.cli import main
 from kvlab.course import workspace
-from kvlab.course.exercise_interface import exercise
+from kvlab.course.catalog import find_exercise
 from tests.cases.repairs import RIGHT, repaired
 
-CACHE = exercise("stale-cache")
+CACHE = find_exercise("stale-cache")
 REPAIR = repaired("stale-cache", RIGHT["stale-cache"]["counts the forgets"])
 
 SEATS = '''
@@ -96,4 +96,4 @@ def put(name, text):
 def teachers(project=SEATS, starter=STARTER, level=LEVEL):
     put("../teacher/seats.py", starter)
     put("../teacher/level.toml", level)
-    return exercise(str(put("../teacher/seats.toml", project)))
+    return find_exercise(str(put("../teacher/seats.toml", project)))

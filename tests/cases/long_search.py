@@ -6,8 +6,8 @@ from kvlab.course.engine.fuzz_checks import random_runs
 from kvlab.course.engine.harness import CheckFailed, CheckRun
 from kvlab.course.engine.run_checks import cluster_of
 from kvlab.course.engine.step_budget import METER
-from kvlab.course.projects.attacks.search_space import run_attacks
-from kvlab.course.projects.project import MOVES, CheckKind
+from kvlab.course.projects.attacks.search_space import run_attack
+from kvlab.course.projects.project_file import MOVES, CheckKind
 
 MORE_GAMES, MORE_SEEDS = 4, 2
 
@@ -24,7 +24,8 @@ def mistake_in(project, piece, seed):
     longer = replace(project, casts=tuple(casts), checks=(search,))
     check_run = CheckRun(longer, replace(cluster_of(project, piece, seed), seed=seed + 1))
     try:
-        run_attacks(check_run, search, only_follows_up=False)
+        for attack in casts:
+            run_attack(check_run, attack, project.starter_text, only_follows_up=False)
         METER.renew()
         random_runs(check_run, search)
     except CheckFailed as failure:

@@ -1,6 +1,6 @@
 """Right and wrong repairs of each case. Each is a list of edits: a text of the starter, and its new text."""
 
-from kvlab.course.exercise_interface import our_cases
+from kvlab.course.catalog import our_cases
 from tests.helpers.variants import edited
 
 FILL = """        value = await self.call(DATABASE, self.read, key)

@@ -8,10 +8,11 @@ from pathlib import Path
 import pytest
 
 from kvlab.course import workspace_zip
+from kvlab.course.catalog import find_exercise, our_cases
 from kvlab.course.engine.run_checks import run_checks
-from kvlab.course.exercise_interface import exercise, our_cases
 from kvlab.course.progress import current_exercise
-from kvlab.course.runner.project_checker import Grading
+from kvlab.course.runner.job import CheckOptions
+from kvlab.course.runner.project_checker import DesignChecker
 from kvlab.errors import UserError
 from kvlab.game.level import level_of
 from kvlab.grade import batch
@@ -43,7 +44,9 @@ pytestmark = pytest.mark.long
 
 
 def graded(of, text, seed=1):
-    return Grading(of, put("../handed/in.py", text).resolve(), seed, fenced=False).verdict()
+    return DesignChecker(
+        of, put("../handed/in.py", text).resolve(), CheckOptions(seed=seed, restricted=False)
+    ).verdict()
 
 
 # -- ours ------------------------------------------------------------------------------------------
@@ -51,7 +54,7 @@ def graded(of, text, seed=1):
 
 def test_each_case_arrives_with_the_lesson_that_links_to_it(mine):
     for number, of in enumerate(our_cases().values(), start=1):
-        lesson = mine.existing_folder(exercise(number)) / "lesson.md"
+        lesson = mine.existing_folder(find_exercise(number)) / "lesson.md"
         assert (mine.chapter_folder(of) / of.piece).read_text() == of.starter_text
         assert "What the real engineers did" not in (mine.chapter_folder(of) / "letter.md").read_text()
         assert f"(../../cases/{of.key}/letter.md)" in lesson.read_text()
@@ -211,7 +214,7 @@ def test_starter_that_passes_everything_earns_nothing():
 def test_starter_may_lack_a_method():
     of = teachers(starter=STARTER.replace("def delete", "def later"))
     with pytest.raises(PieceError, match="expected `async def delete"):
-        run_checks(of.project, of.project.starter_file)
+        run_checks(of, of.starter_file)
     assert graded(of, SOLUTION).score == 2
 
 
@@ -242,7 +245,7 @@ def test_a_changed_constant_is_work_but_a_comment_is_not_and_only_a_rewrite_can_
 
 
 def test_few_equal_lines_can_be_a_copy_in_a_project_without_a_starter():
-    of = exercise("too-big")
+    of = find_exercise("too-big")
     assert not is_small_repair(f"{of.starter_text}\nN = 3\n".encode(), of)
 
 
@@ -260,7 +263,7 @@ def test_handout_works_without_the_teachers_files_also_if_the_starter_has_the_na
     kvlab("reset ../teacher/seats.toml")
     shutil.rmtree("../teacher")
     put("projects/seats/seats.py", SOLUTION)
-    assert exercise(current_exercise.resolved("seats")).starter_text == STARTER
+    assert find_exercise(current_exercise.resolved("seats")).starter_text == STARTER
     assert "You broke it" in kvlab("break seats --play --plain", "1\n1\nq\n").output
     assert "stage=seats.py" in Path("projects/seats/break.scenario").read_text()
     kvlab("reset seats")
@@ -300,7 +303,7 @@ def test_autograders_take_the_starter_along(tmp_path):
         archive.extractall(tmp_path / "scope")
     shutil.rmtree("../teacher")
     for folder in ("scope", "hub"):
-        assert exercise(str(next((tmp_path / folder).rglob("seats.toml")))).starter_text == STARTER
+        assert find_exercise(str(next((tmp_path / folder).rglob("seats.toml")))).starter_text == STARTER
 
 
 def test_new_copies_a_case_with_its_files_or_nothing():
@@ -310,7 +313,7 @@ def test_new_copies_a_case_with_its_files_or_nothing():
     assert "Wrote late.toml, late_starter.py and late_level.toml" in said(
         kvlab("new late.toml --from zombie")
     )
-    assert exercise("late.toml").starter_text == exercise("zombie").starter_text
+    assert find_exercise("late.toml").starter_text == find_exercise("zombie").starter_text
     assert "Bring the milk back" in kvlab("break late.toml --play --plain", "q\n").output
 
 
@@ -358,13 +361,19 @@ def test_mistake_in_the_level_is_named_with_its_line(old, new, why):
 
 
 def test_piece_is_not_said_to_be_like_the_starter_while_some_checks_are_not_tried():
-    verdict = Grading(CACHE, CACHE.project.starter_file, whole=False, fenced=False).verdict()
+    verdict = DesignChecker(
+        CACHE, CACHE.starter_file, CheckOptions(run_all=False, restricted=False)
+    ).verdict()
     assert (verdict.count, verdict.stopped_early, verdict.like_starter) == (1, True, False)
 
 
 def test_starter_that_fails_only_the_last_check_is_not_promised_a_point_without_all():
     of = teachers()
-    assert Grading(of, of.project.starter_file, whole=False, fenced=False).verdict().like_starter
+    assert (
+        DesignChecker(of, of.starter_file, CheckOptions(run_all=False, restricted=False))
+        .verdict()
+        .like_starter
+    )
 
 
 @pytest.mark.parametrize(
@@ -383,7 +392,7 @@ def test_design_with_another_name_counts_only_if_it_can_be_work_on_this_project(
         put(f"one/{name}", text)
     folder = Path("one")
     handed_in = [SubmittedFile(file, folder, file.path) for file in files_in(folder)]
-    found = submission(Student("ann"), handed_in, [exercise(wanted)], SavedAnswers())
+    found = submission(Student("ann"), handed_in, [find_exercise(wanted)], SavedAnswers())
     assert [text.decode() for text in found.versions.get(wanted, ())] == taken
 
 

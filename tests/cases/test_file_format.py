@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from kvlab.course.chapters import Break
+from kvlab.course.exercise_interface import Break
 from kvlab.errors import UserError
 from kvlab.game.controller import GameController
 from kvlab.game.level import (
@@ -56,7 +56,7 @@ def test_control_character_in_a_file_is_shown_as_text():
     of = teachers(WITH_LEVEL.replace('"Seats"', red), starter, level)
     plain = kvlab("break ../teacher/seats.toml --play --plain", "h\nc\nq\n").output
     canvas = compose(GameController(level_of(of)).view(), (160, 50), Theme(), Focus()).canvas
-    for text in (of.letter, plain, "".join(map("".join, canvas.chars))):
+    for text in (of.task_markdown(), plain, "".join(map("".join, canvas.chars))):
         assert r"\x1b[31mSeats\x9b" in text
         assert not {"\x1b", "\x9b"} & set(text)
 

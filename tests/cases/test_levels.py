@@ -6,7 +6,7 @@ import weakref
 import pytest
 from msgspec.structs import replace
 
-from kvlab.course.exercise_interface import our_cases
+from kvlab.course.catalog import our_cases
 from kvlab.game.controller import GameController, solved
 from kvlab.game.level import level_of
 from kvlab.game.move_history import Game

@@ -4,8 +4,8 @@ from random import Random
 
 import pytest
 
+from kvlab.course.catalog import our_cases
 from kvlab.course.engine.run_checks import run_checks
-from kvlab.course.exercise_interface import our_cases
 from tests.cases.long_search import mistake_in
 from tests.cases.mutants import mutants
 from tests.cases.repairs import RIGHT, WRONG, repaired
@@ -18,7 +18,7 @@ CASES = our_cases()
 @each_seed(4, fixed=())
 @pytest.mark.parametrize("case", CASES)
 def test_mutant_that_passes_the_checks_survives_a_long_search(case, seed, tmp_path):
-    random, project = Random(seed), CASES[case].project
+    random, project = Random(seed), CASES[case]
     repair = random.choice(list(RIGHT[case]))
     name, text = random.choice(
         list(mutants(repaired(case, RIGHT[case][repair]), project.starter_text).items())
@@ -38,4 +38,4 @@ def test_mutants_change_only_the_methods_of_the_repair():
 @pytest.mark.long
 def test_long_search_finds_a_known_mistake(tmp_path):
     (piece := tmp_path / "cache.py").write_text(repaired("stale-cache", WRONG["stale-cache"]["never caches"]))
-    assert mistake_in(CASES["stale-cache"].project, piece, 1) is not None
+    assert mistake_in(CASES["stale-cache"], piece, 1) is not None

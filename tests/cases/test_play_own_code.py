@@ -2,7 +2,7 @@
 
 import pytest
 
-from kvlab.course.exercise_interface import exercise
+from kvlab.course.catalog import find_exercise
 from tests.cases.fixtures import CACHE, REPAIR, kvlab, put
 from tests.cases.fixtures import mine as mine
 from tests.helpers.fake_grading import said
@@ -10,7 +10,7 @@ from tests.lab.game.playing import digits
 
 pytestmark = pytest.mark.long
 
-ONE = exercise(1)
+ONE = find_exercise(1)
 
 
 def typed(*lines):

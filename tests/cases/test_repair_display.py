@@ -5,8 +5,8 @@ from contextlib import closing
 import pytest
 from msgspec.structs import replace
 
+from kvlab.course.catalog import our_cases
 from kvlab.course.engine.run_checks import run_checks
-from kvlab.course.exercise_interface import our_cases
 from kvlab.course.verdict_text import failure_lines
 from kvlab.game.level import level_of
 from kvlab.game.move_history import Game
@@ -119,9 +119,7 @@ def test_the_board_quotes_an_error_that_no_call_explains(tmp_path):
 
 
 def failure(folder, case, edits, **more):
-    (check,) = run_checks(
-        our_cases()[case].project, written(folder, case, edits), only=["survives_the_attack"]
-    )
+    (check,) = run_checks(our_cases()[case], written(folder, case, edits), only=["survives_the_attack"])
     return [text for text, _ in failure_lines(check, "", 1, 80, **more)]
 
 

@@ -3,8 +3,8 @@
 import pytest
 from msgspec.structs import replace
 
+from kvlab.course.catalog import our_cases
 from kvlab.course.engine.run_checks import cluster_of, run_checks
-from kvlab.course.exercise_interface import our_cases
 from kvlab.course.projects.project import find
 from kvlab.course.verdict import CheckOutcome
 from kvlab.grade.similarity import is_begun, is_small_repair
@@ -22,7 +22,7 @@ def each_of(repairs, one_in=1):
 
 def first_failure(case, edits, seed, folder, *, shrinks=False):
     (piece := folder / CASES[case].piece).write_text(repaired(case, edits))
-    checks = run_checks(CASES[case].project, piece, seed, shrinks=shrinks)
+    checks = run_checks(CASES[case], piece, seed, shrinks=shrinks)
     return next((check for check in checks if not check.passed), None)
 
 
@@ -75,7 +75,7 @@ def test_repair_that_knows_the_scenario_fails_with_other_keys_and_values(name, t
 @pytest.mark.parametrize(("name", "survives"), [("skips repeats", True), ("has 15 slots", False)])
 def test_15_slots_lose_a_key_on_seven_servers_as_the_case_warns(name, survives, tmp_path):
     (piece := tmp_path / "ring.py").write_text(repaired("two-disks", RIGHT["two-disks"][name]))
-    grown = replace(CASES["two-disks"].project, nodes=7)
+    grown = replace(CASES["two-disks"], nodes=7)
     (check,) = run_checks(grown, piece, 1, only=["survives_any_two"], shrinks=False)
     assert check.outcome is (CheckOutcome.PASSED if survives else CheckOutcome.FAILED)
 
@@ -91,12 +91,12 @@ def test_failure_after_a_day_of_waiting_is_explained(tmp_path):
 @pytest.mark.long
 @pytest.mark.parametrize("case", CASES)
 def test_casts_pass_the_proofreading_that_a_teachers_copy_gets(case):
-    assert find(CASES[case].project.path).casts == CASES[case].project.casts != ()
+    assert find(CASES[case].path).casts == CASES[case].casts != ()
 
 
 @pytest.mark.long
 def test_seed_gives_a_case_no_other_network():
-    project = CASES["moving-day"].project
+    project = CASES["moving-day"]
     assert (
         cluster_of(project, project.starter_file, 4711).seed
         == cluster_of(project, project.starter_file, 1).seed

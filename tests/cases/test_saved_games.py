@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from kvlab.course.exercise_interface import exercise, our_cases
+from kvlab.course.catalog import find_exercise, our_cases
 from kvlab.game.controller import solved
 from kvlab.game.level import level_of
 from kvlab.grade import batch, one_submission
@@ -23,12 +23,12 @@ READ = "begin get cart:42 via n2 as ben\n"
 
 
 def win(key):
-    return solved(level_of(exercise(key))).scenario()
+    return solved(level_of(find_exercise(key))).scenario()
 
 
 @pytest.mark.parametrize("case", our_cases())
 def test_break_judges_a_win_on_the_starter_and_runs_no_other_code(case, mine):
-    mine.piece(exercise(case)).write_text("open('ran', 'w').close()")
+    mine.piece(find_exercise(case)).write_text("open('ran', 'w').close()")
     put(f"cases/{case}/break.scenario", win(case))
     result = kvlab(f"break {case}")
     assert (result.exit_code, "is broken" in result.output) == (0, True), result.output
@@ -73,11 +73,11 @@ def test_run_doesnt_blame_the_win_if_your_repair_sends_other_messages(mine):
 
 
 def test_run_names_the_request_that_your_repair_leaves_waiting(mine):
-    mine.add(exercise("two-owners"))
+    mine.add(find_exercise("two-owners"))
     file = put("cases/two-owners/break.scenario", win("two-owners"))
     assert "still waits" not in said(kvlab(f"run {file} --world sim"))
     repair = repaired("two-owners", RIGHT["two-owners"]["waits only for owners"])
-    mine.piece(exercise("two-owners")).write_text(repair)
+    mine.piece(find_exercise("two-owners")).write_text(repair)
     assert "Ben's get still waits for its answer" in said(kvlab(f"run {file} --world sim"))
 
 
@@ -151,7 +151,7 @@ def test_grade_shows_wins_to_the_teacher_and_changes_no_points(monkeypatch):
     put("class/Ann Lee/won.scenario", win("stale-cache"))
     put("class/Ann Lee/notes.scenario", "cluster stage=1\n")
     put("class/Ben Roe/break.scenario", "cluster stage=1\nput cart:1 milk\n")
-    put("class/Ben Roe/03_ring/break.scenario", exercise(3).file("break.scenario").read_text())
+    put("class/Ben Roe/03_ring/break.scenario", find_exercise(3).file("break.scenario").read_text())
     put("class/Ben Roe/zombie/break.scenario", "I won!")
     result = kvlab("grade class list.csv")
     assert [row[:4] for row in rows(OUT / "wins.csv")[1:]] == [

@@ -3,10 +3,11 @@
 import re
 
 import pytest
+from msgspec.structs import replace
 
 import kvlab
+from kvlab.course.catalog import case_of, our_cases
 from kvlab.course.chapters import chapter
-from kvlab.course.exercise_interface import case_of, our_cases
 from kvlab.course.projects import starters
 from kvlab.course.projects.project import find
 from tests.chapters.lessons import ROOT
@@ -39,11 +40,11 @@ def test_chapters_1_to_9_each_have_a_case_and_lead_there():
 
 @each_case
 def test_story_is_short_and_has_its_source(case):
-    project = case.project
+    project = case
     assert "](https://" in project.letter
     assert "a bug like theirs" in project.letter
     assert project.after.startswith("What the real engineers did:")
-    assert project.after not in case.letter
+    assert project.after not in case.task_markdown()
     assert len(project.hints) == 3
 
 
@@ -51,7 +52,7 @@ def test_story_is_short_and_has_its_source(case):
 @each_case
 def test_file_is_also_right_as_a_teachers(case):
     """We read our own without rehearsing their scenarios."""
-    assert find(case.checks) == case.project
+    assert find(case.path) == replace(case, is_teachers=True)
 
 
 @each_case
@@ -61,20 +62,20 @@ def test_letter_explains_each_part_of_a_node_that_the_starter_uses_and_no_messag
     explained = set(re.findall(r"`self\.(\w+)", starters.explained(case.starter_text)))
     assert used & offered <= explained
     assert explained & {"call", "each", "majority", "send"} <= used
-    assert starters.explained(case.starter_text) in case.letter
-    assert "`await` waits" in case.letter
+    assert starters.explained(case.starter_text) in case.task_markdown()
+    assert "`await` waits" in case.task_markdown()
 
 
 @each_case
 def test_lesson_says_it_really_happened_only_of_an_incident(case):
-    (number,) = case.project.chapters
+    (number,) = case.chapters
     line = (
         chapter(number).file("lesson.md").read_text().partition("## Repair it\n\n")[2].partition("\n## ")[0]
     )
     assert f"cases/{case.key}/" in line
-    assert chapter(number).case_system in case.project.letter
+    assert chapter(number).case_system in case.letter
     assert line.startswith("**It really happened:**" if case.key in INCIDENTS else "**A known danger:**")
-    assert (INCIDENTS | DANGERS)[case.key] in " ".join(case.project.letter.split())
+    assert (INCIDENTS | DANGERS)[case.key] in " ".join(case.letter.split())
 
 
 def test_no_page_says_of_all_cases_that_they_really_happened():
@@ -85,5 +86,5 @@ def test_no_page_says_of_all_cases_that_they_really_happened():
 
 @each_case
 def test_afterword_links_to_the_makers_of_the_storys_system(case):
-    makers = re.search(r"https://github.com/\w+/", case.project.letter)[0]
-    assert makers in case.project.after
+    makers = re.search(r"https://github.com/\w+/", case.letter)[0]
+    assert makers in case.after

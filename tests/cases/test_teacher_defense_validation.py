@@ -46,7 +46,7 @@ def with_defense(old="", new="", *, fixed=SOLUTION):
     assert old in DEFENSE
     of = teachers(WITH_LEVEL, level=LEVEL + DEFENSE.replace(old, new))
     if fixed:
-        of.project.starter_file.with_name("fixed.py").write_text(fixed)
+        of.starter_file.with_name("fixed.py").write_text(fixed)
     return of
 
 
@@ -155,7 +155,7 @@ def test_mistake_in_a_requirement_is_named_with_its_own_line():
 @pytest.mark.long
 def test_search_goes_on_in_a_game_that_also_has_the_students_file():
     of = with_defense()
-    play = RepairController(GameController(level_of(of)), of.project.starter_file)
+    play = RepairController(GameController(level_of(of)), of.starter_file)
     for offer in (*play.starter.level.solution, "cure", "try delete = everywhere"):
         play.choose(offer)
         while play.view().phase == "searching":

@@ -4,7 +4,7 @@ import shutil
 
 import pytest
 
-from kvlab.course.exercise_interface import exercise
+from kvlab.course.catalog import find_exercise
 from kvlab.course.progress import current_exercise
 from kvlab.errors import UserError
 from kvlab.game import validate_case
@@ -106,7 +106,7 @@ def test_handout_without_the_cures_file_only_tells_of_the_cure():
     assert (is_fit, "doesn't have fixed.py" in said, "also wins" in said) == (True, True, False)
     kvlab("reset ../teacher/seats.toml")
     shutil.rmtree("../teacher")
-    view = played(exercise(current_exercise.resolved("seats")), *solution)
+    view = played(find_exercise(current_exercise.resolved("seats")), *solution)
     assert ([offer.id for offer in view.offers], view.text.endswith("It helps.")) == (["retry"], True)
 
 

@@ -19,13 +19,13 @@ from kvlab.course.breaking import Became, try_to_break
 from kvlab.course.measuring import Table, as_csv, as_lines, explained, measured
 from kvlab.course.pieces import loader
 from kvlab.course.predict import COUNT, Answered, ask_all, with_answers
-from kvlab.course.runner.child_process import run
 from kvlab.errors import UserError
 from kvlab.script.commands import Predict
 from kvlab.script.parse import ScriptError
 from kvlab.script.validate import read_scenario, validated
 from kvlab.usercode.load_file import execute
 from kvlab.web.exercises import Exercises
+from tests.helpers.grader import run_grader
 
 CHAPTERS = loader.chapters()
 OTHER_STYLES = Path(__file__).with_name("other_styles")
@@ -233,5 +233,5 @@ def test_each_chapter_has_at_least_three_hints(number: int) -> None:
 def test_right_piece_in_another_style_passes_all_checks(piece: Path) -> None:
     """These were written from the starter alone. So a check that fails one asks for more than it promises."""
     (number,) = (number for number, chapter in CHAPTERS.items() if chapter.piece == piece.name)
-    (verdict,) = run({"chapter": number, "pieces": [str(piece)], "small": False}, limit_s=120).verdicts
+    (verdict,) = run_grader(number, [str(piece)]).verdicts
     assert verdict.passed, verdict.problem or verdict.first

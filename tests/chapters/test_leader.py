@@ -14,9 +14,9 @@ from kvlab.course import workspace
 from kvlab.course.pieces import loader
 from kvlab.course.progress import current_exercise
 from kvlab.course.progress.file import EXERCISES
-from kvlab.course.runner.child_process import run
 from kvlab.grade.load_class import gather
 from tests.helpers.archives import AS_DATA
+from tests.helpers.grader import run_grader
 
 pytestmark = pytest.mark.long
 
@@ -46,7 +46,7 @@ def written_until(name):
 @pytest.mark.parametrize(("part", "unwritten"), [(0, "take"), (1, "committed"), (2, "campaign")])
 def test_a_part_passes_its_checks_while_later_ones_are_unwritten(part, unwritten, tmp_path):
     (piece := tmp_path / LEADER.piece).write_text(written_until(unwritten))
-    (verdict,) = run({"chapter": 10, "pieces": [str(piece)], "small": False}, limit_s=120).verdicts
+    (verdict,) = run_grader(10, [str(piece)]).verdicts
     passed = [check.name for check in verdict.checks if check.passed]
     assert passed == LEADER.check_names[: LEADER.check_names.index(LEADER.parts[part].last) + 1]
 
@@ -61,8 +61,7 @@ def test_a_part_passes_its_checks_while_later_ones_are_unwritten(part, unwritten
     ],
 )
 def test_a_mistake_in_a_later_part_fails_no_earlier_one(check, wrong):
-    job = {"chapter": 10, "pieces": [str(LEADER.wrong_folder / f"{wrong}.py")], "small": False}
-    (verdict,) = run(job | {"only": [[check]]}, limit_s=60).verdicts
+    (verdict,) = run_grader(10, [LEADER.wrong_folder / f"{wrong}.py"], only=[check]).verdicts
     assert verdict.passed
 
 

@@ -8,7 +8,7 @@ import pytest
 import kvlab
 from kvlab.core import raft
 from kvlab.course.chapters import chapter
-from kvlab.course.mydb.task import task
+from kvlab.course.mydb.step import mydb
 from tests.chapters.lessons import FENCE, ROOT
 
 each_chapter = pytest.mark.parametrize("number", range(1, 10))
@@ -31,7 +31,7 @@ def lines_of(code):
 
 
 def solution_of(number):
-    return lines_of(task(number).solution_file.read_text(encoding="utf-8"))
+    return lines_of(mydb(number).solution_file.read_text(encoding="utf-8"))
 
 
 @each_chapter
@@ -69,7 +69,7 @@ def test_snippets_are_lines_of_our_solution_in_their_order(number):
 
 @each_chapter
 def test_snippets_leave_more_than_half_of_the_step_to_the_reader(number):
-    added = set(solution_of(number)) - set(lines_of(task(number).starter_text))
+    added = set(solution_of(number)) - set(lines_of(mydb(number).starter_text))
     shown = added & set(lines_of("".join(snippets(number))))
     assert len(shown) < len(added) / 2
 

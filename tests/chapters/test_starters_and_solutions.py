@@ -18,12 +18,13 @@ from kvlab.course.checking import ROWS_DRAWN
 from kvlab.course.pieces import loader, substitute_solution
 from kvlab.course.released_files import released
 from kvlab.course.runner import symptom_matching
-from kvlab.course.runner.child_process import run
 from kvlab.course.runner.debugging import run_here
-from kvlab.course.runner.piece_checker import PieceRun
+from kvlab.course.runner.job import CheckOptions
+from kvlab.course.runner.piece_checker import PieceChecker
 from kvlab.course.verdict import Check, CheckOutcome
 from kvlab.course.verdict_text import verdict_lines
 from kvlab.usercode.load_file import execute
+from tests.helpers.grader import run_grader
 from tests.helpers.pasting import isolated, not_shown
 
 CHAPTERS = loader.chapters()
@@ -43,7 +44,7 @@ def test_solution_passes_and_each_check_of_the_starter_says_what_to_write(
     piece = tmp_path / chapter.piece
     piece.write_text(with_kvlabs_names(chapter), encoding="utf-8")
     tried = [str(chapter.starter), str(piece)]
-    starter, solution = run({"chapter": number, "pieces": tried, "small": False}, limit_s=120).verdicts
+    starter, solution = run_grader(number, tried).verdicts
 
     assert (starter.problem, starter.broken) == (None, "")
     assert {check.outcome for check in starter.checks} == {CheckOutcome.TO_DO}
@@ -91,9 +92,9 @@ def test_answer_without_the_main_idea_gets_less_than_half_of_the_points(number: 
         verdict = run_here(chapter, piece, 1, chapter.idea, limited=True)
         name = verdict.missed_idea[0].name
         about = substitute_solution.functions(chapter, getattr(call_log.setup.names[name], "about", ()))
-        assert not PieceRun(chapter, piece, fenced=False).passes_with_only(name, about), (
-            "a second try excuses it"
-        )
+        assert not PieceChecker(chapter, piece, CheckOptions(restricted=False)).passes_with_only(
+            name, about
+        ), "a second try excuses it"
     assert len(verdict.checks) == len(chapter.idea)
     others = [Check(f"check_{i}", "", CheckOutcome.PASSED) for i in range(chapter.points - len(chapter.idea))]
     whole = replace(verdict, checks=(*verdict.checks, *others))
@@ -110,7 +111,7 @@ def test_each_wrong_answer_names_a_check_that_is_about_its_mistake(number: int) 
     chapter = CHAPTERS[number]
     with isolated():
         loader.load_piece(chapter, chapter.starter)
-        checks = vars(execute(chapter.checks, chapter.checks.stem))
+        checks = vars(execute(chapter.checks_file, chapter.checks_file.stem))
     for path in symptom_matching.wrong_answers(chapter):
         named = [getattr(checks[name], "about", ()) for name in symptom_matching.caught_by(path)]
         assert any(rewritten(path) & {*substitute_solution.functions(chapter, about)} for about in named), (

@@ -13,8 +13,8 @@ from kvlab.check.history import Judgement, Verdict
 from kvlab.cli import main
 from kvlab.config import ClusterConfig
 from kvlab.course import checking
+from kvlab.course.catalog import our_cases
 from kvlab.course.engine.run_checks import run_checks
-from kvlab.course.exercise_interface import our_cases
 from kvlab.course.verdict import CheckOutcome
 from kvlab.fuzz.judge import Judged, Kind
 from kvlab.fuzz.plan import plan
@@ -129,7 +129,7 @@ def test_random_runs_of_a_project_earn_no_point_if_they_decide_nothing(tmp_path,
         yield from first_run(config, [1])
 
     monkeypatch.setattr("kvlab.course.engine.fuzz_checks.search", undecided)
-    project = replace(our_cases()["two-owners"].project, casts=())
+    project = replace(our_cases()["two-owners"], casts=())
     (check,) = run_checks(project, written(tmp_path, PROMISING), only=["survives_a_search"])
     assert check.outcome is CheckOutcome.FAILED
     assert "couldn't read" in check.failure.got

@@ -8,7 +8,7 @@ import pytest
 
 from kvlab.course.measuring import Table, as_lines
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
-from kvlab.course.verdict_text import failure_lines, verdict_lines
+from kvlab.course.verdict_text import Layout, failure_lines, verdict_lines
 from kvlab.text.wrapping import WIDTH_MAX, rewrapped, sentences, width, with_command, wrapped
 
 
@@ -62,7 +62,7 @@ def test_verdict_fits_a_small_terminal() -> None:
     verdict = PieceVerdict(
         1, "A store", "store.py", 1, (Check("check_a", "rule " * 30, CheckOutcome.FAILED, 0, failure),)
     )
-    lines = [line for line, _ in verdict_lines(verdict, "kvlab check 1", columns=50)]
+    lines = [line for line, _ in verdict_lines(verdict, "kvlab check 1", Layout(columns=50))]
     assert max(map(len, lines)) <= 50
     assert sum("because" in line for line in lines) > 2
 

@@ -8,7 +8,7 @@ import pytest
 from kvlab.course.breaking import Became, report_lines, try_to_break
 from kvlab.course.breaking.attempt import Attempt
 from kvlab.course.breaking.diagnostics import OPERATIONS_MAX, look_inside
-from kvlab.course.chapters import Break
+from kvlab.course.exercise_interface import Break
 from kvlab.course.pieces import loader
 from kvlab.script.parse import parse_line
 from kvlab.script.validate import validated

@@ -7,7 +7,8 @@ from msgspec.structs import replace
 
 from kvlab.course.breaking import Became, try_to_break
 from kvlab.course.breaking.rules import is_kept
-from kvlab.course.chapters import Break, chapters
+from kvlab.course.chapters import chapters
+from kvlab.course.exercise_interface import Break
 from kvlab.errors import UserError
 from kvlab.script.run import config_of
 from kvlab.script.validate import validated

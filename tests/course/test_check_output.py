@@ -7,6 +7,7 @@ import json
 import re
 import xml.etree.ElementTree as ET
 from pathlib import Path
+from unittest.mock import Mock
 
 import msgspec
 import pytest
@@ -17,10 +18,12 @@ from kvlab.course.pieces import loader
 from kvlab.course.runner import child_process, hypothesis_setup
 from kvlab.course.runner.child_process import GraderOutput, PieceGone, check_piece
 from kvlab.course.runner.debugging import run_here
+from kvlab.course.runner.job import CheckOptions
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
 from kvlab.course.verdict_text import verdict_lines
 from kvlab.errors import KvlabError
 from tests.helpers.editors import saved
+from tests.helpers.grader import run_grader
 from tests.helpers.pasting import isolated
 
 GOLDEN = Path(__file__).parent / "golden"
@@ -50,20 +53,18 @@ def test_missing_file_is_reported(tmp_path: Path) -> None:
         check_piece(STORE, tmp_path / "store.py")
 
 
-def test_file_that_disappears_during_its_check_has_no_verdict(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_file_that_disappears_during_its_check_has_no_verdict(tmp_path: Path) -> None:
     piece = tmp_path / "store.py"
     piece.touch()
 
-    def broken(job: dict[str, object], limit_s: float) -> GraderOutput:
+    def broken(*_: object) -> GraderOutput:
         piece.unlink()
         ours = Failure(got="the check has a bug")
         return GraderOutput((PieceVerdict(1, "", str(piece), 1, (), problem=ours),), "", "")
 
-    monkeypatch.setattr(child_process, "run", broken)
+    process = Mock(run=broken)
     with pytest.raises(PieceGone, match="Put it back"):
-        check_piece(STORE, piece)
+        check_piece(STORE, piece, process=process)
 
 
 EXPIRY = "item.expires_ms <= now_ms"
@@ -82,7 +83,9 @@ CASES = {
 @pytest.mark.parametrize("name", CASES)
 def test_failure_is_printed_like_the_golden_text(name: str, tmp_path: Path, golden) -> None:
     chapter, old, new = CASES[name]
-    verdict = check_piece(chapter, piece(tmp_path, old, new, chapter), whole=False, tick_s=0.05)
+    verdict = check_piece(
+        chapter, piece(tmp_path, old, new, chapter), CheckOptions(run_all=False, tick_s=0.05)
+    )
     golden(GOLDEN / f"{name}.txt", text_of(verdict))
 
 
@@ -117,7 +120,7 @@ def test_advice_names_the_real_mistake(name: str, tmp_path: Path) -> None:
         text = text.replace(old, new)
     path = tmp_path / chapter.piece
     path.write_text(text, encoding="utf-8")
-    first = check_piece(chapter, path, only=[check]).first
+    first = check_piece(chapter, path, CheckOptions(only=[check])).first
     assert first is not None
     assert first.failure is not None
     assert said in first.failure.likely
@@ -154,7 +157,7 @@ def test_long_piece_is_listed_part_by_part() -> None:
 @pytest.mark.processes
 def test_check_leaves_no_files_behind(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
-    check_piece(STORE, STORE.file("solution.py"), only=["check_bytes_adds_up"], whole=False)
+    check_piece(STORE, STORE.file("solution.py"), CheckOptions(only=["check_bytes_adds_up"], run_all=False))
     assert not list(tmp_path.iterdir())
 
 
@@ -172,7 +175,9 @@ def test_what_fails_at_home_fails_with_every_seed(chapter: int, wrong: str, chec
     """Only some examples find these mistakes, and those of seed 2 don't."""
     of = loader.chapter(chapter)
     for seed in (1, 2):
-        assert not check_piece(of, of.wrong_folder / f"{wrong}.py", seed=seed, only=[check]).passed
+        assert not check_piece(
+            of, of.wrong_folder / f"{wrong}.py", CheckOptions(seed=seed, only=[check])
+        ).passed
 
 
 ONE_COPY_THAT_COUNTS = """
@@ -193,7 +198,7 @@ def test_a_later_scenario_that_fails_has_its_diagram_and_prints_once(tmp_path: P
     (path := tmp_path / PLACEMENT.piece).write_text(ONE_COPY_THAT_COUNTS, encoding="utf-8")
     last = "check_any_two_nodes_can_die"
     alone, later = (
-        check_piece(PLACEMENT, path, only=[*before, last]).checks[-1].failure
+        check_piece(PLACEMENT, path, CheckOptions(only=[*before, last])).checks[-1].failure
         for before in ([], ["check_every_replica_has_a_copy"])
     )
     assert later.diagram
@@ -214,7 +219,9 @@ def test_every_check_explains_a_list_that_lacks_one_node() -> None:
 def test_same_seed_gives_the_same_verdict(tmp_path: Path) -> None:
     path = piece(tmp_path, "            self.bytes -= footprint(key, self.held[key])\n", "            pass\n")
     only = ["check_bytes_adds_up"]
-    first, again = (check_piece(STORE, path, seed=7, only=only, whole=False) for _ in range(2))
+    first, again = (
+        check_piece(STORE, path, CheckOptions(seed=7, only=only, run_all=False)) for _ in range(2)
+    )
     assert text_of(first) == text_of(again)
     assert "--seed 7" in text_of(first)
 
@@ -245,7 +252,7 @@ def test_same_seed_gives_the_same_verdict(tmp_path: Path) -> None:
 def test_file_that_cannot_be_checked_is_reported_with_its_line(
     old: str, new: str, said: str, tmp_path: Path
 ) -> None:
-    verdict = check_piece(STORE, piece(tmp_path, old, new), tick_s=0.05)
+    verdict = check_piece(STORE, piece(tmp_path, old, new), CheckOptions(tick_s=0.05))
     assert verdict.problem is not None
     assert re.search(said, text_of(verdict))
 
@@ -254,7 +261,7 @@ def test_file_that_cannot_be_checked_is_reported_with_its_line(
 def test_solution_is_right_however_an_editor_saves_it(tmp_path: Path) -> None:
     text = piece(tmp_path, '"""', '"""Müller\'s. ').read_text(encoding="utf-8")
     files = saved(tmp_path, text)
-    answer = child_process.run({"chapter": 1, "pieces": list(map(str, files.values())), "small": False}, 60)
+    answer = run_grader(1, files.values())
     assert {name for name, found in zip(files, answer.verdicts, strict=True) if found.passed} == set(files)
 
 
@@ -263,7 +270,9 @@ def test_grader_goes_on_after_an_endless_loop_and_a_student_sees_only_the_first(
     path = piece(
         tmp_path, "return None if item is None or expired(item, now_ms) else item", "while True: pass"
     )
-    whole, first = (check_piece(STORE, path, whole=whole, tick_s=0.05) for whole in (True, False))
+    whole, first = (
+        check_piece(STORE, path, CheckOptions(run_all=whole, tick_s=0.05)) for whole in (True, False)
+    )
     assert CheckOutcome.NOT_TRIED not in {check.outcome for check in whole.checks}
     assert 0 < first.count < whole.count < len(whole.checks)
     assert "never returned, so the checks marked -- weren't tried" in text_of(first)
@@ -275,7 +284,7 @@ def test_code_that_ignores_signals_ends_when_the_time_is_up(tmp_path: Path) -> N
     path = piece(
         tmp_path, "    return OVERHEAD_BYTES +", "    sum(range(10**15))\n    return OVERHEAD_BYTES +"
     )
-    verdict = check_piece(STORE, path, limit_s=1)
+    verdict = check_piece(STORE, path, CheckOptions(limit_s=1))
     assert verdict.problem is not None
     assert (verdict.problem.line, verdict.problem.code) == (20, "sum(range(10**15))")
     assert "took longer than 1 s" in verdict.problem.got
@@ -290,7 +299,7 @@ def test_time_sleep_in_a_node_is_refused(tmp_path: Path) -> None:
         "        import time; time.sleep(60)\n        tally = Tally(w, self.replicas(key))\n",
         QUORUM,
     )
-    verdict = check_piece(QUORUM, path, only=["check_you_can_read_what_you_wrote"])
+    verdict = check_piece(QUORUM, path, CheckOptions(only=["check_you_can_read_what_you_wrote"]))
     assert "time.sleep stops the whole node" in text_of(verdict)
 
 
@@ -299,21 +308,21 @@ def test_failure_shows_what_the_reader_code_printed(tmp_path: Path) -> None:
     path = piece(
         tmp_path, "        item = self.held.get(key)\n", "        print('got', key)\n        item = None\n"
     )
-    verdict = check_piece(STORE, path, only=["check_get_finds_what_you_put"])
+    verdict = check_piece(STORE, path, CheckOptions(only=["check_get_finds_what_you_put"]))
     assert "the last lines your code printed:\n    got b'a'\n" in text_of(verdict)
 
 
 @pytest.mark.processes
 def test_line_printed_by_a_node_begins_with_its_name(tmp_path: Path) -> None:
     path = piece(tmp_path, "    firsts = ", "    print('seen')\n    return []\n    firsts = ", PLACEMENT)
-    verdict = check_piece(PLACEMENT, path, only=["check_every_replica_has_a_copy"])
+    verdict = check_piece(PLACEMENT, path, CheckOptions(only=["check_every_replica_has_a_copy"]))
     assert "the last lines your code printed:\n    n1: seen\n" in text_of(verdict)
 
 
 @pytest.mark.processes
 def test_mistake_in_the_result_itself_comes_before_the_usual_misunderstanding(tmp_path: Path) -> None:
     path = piece(tmp_path, "    return OVERHEAD_BYTES +", "    OVERHEAD_BYTES +")
-    verdict = check_piece(STORE, path, only=["check_footprint_counts_key_value_and_overhead"])
+    verdict = check_piece(STORE, path, CheckOptions(only=["check_footprint_counts_key_value_and_overhead"]))
     assert "footprint returns nothing. It has no `return` with a value." in text_of(verdict)
 
 
@@ -332,7 +341,9 @@ def test_diagram_without_operations_shows_what_nodes_believe(tmp_path: Path) -> 
         '        others = [n for n in self.membership.others() if self.membership.belief(n) == "alive"]\n'
     )
     path = piece(tmp_path, others, living, loader.chapter(7))
-    verdict = check_piece(loader.chapter(7), path, only=["check_both_sides_of_a_partition_find_each_other"])
+    verdict = check_piece(
+        loader.chapter(7), path, CheckOptions(only=["check_both_sides_of_a_partition_find_each_other"])
+    )
     assert re.search(r"^ +\d+  .*\|  +n1 sees n3 as failed$", text_of(verdict), re.MULTILINE)
 
 
@@ -354,7 +365,7 @@ def test_mistakes_are_shown_before_unwritten_functions(tmp_path: Path) -> None:
         path.read_text(encoding="utf-8").replace("sorted({*one, *other})", "sorted(one)"), "utf-8"
     )
     only = ["check_digest_of_returns_the_same_16_bytes", "check_differing_keys_looks_at_both_sides"]
-    verdict = check_piece(merkle, path, only=only)
+    verdict = check_piece(merkle, path, CheckOptions(only=only))
     assert [check.outcome for check in verdict.checks] == [CheckOutcome.TO_DO, CheckOutcome.FAILED]
     assert "call      differing_keys(" in text_of(verdict)
     assert "is not written yet" not in text_of(verdict)
@@ -370,7 +381,7 @@ def test_result_of_a_wrong_type_is_a_grade_and_no_bug_of_the_checks(tmp_path: Pa
         "def preference_list(ring, slot, n):\n"
         "    return [ring.members[x] for x in dict.fromkeys(ring.clockwise(slot))][:n]\n"
     )
-    verdict = check_piece(PLACEMENT, path, whole=False)
+    verdict = check_piece(PLACEMENT, path, CheckOptions(run_all=False))
     assert verdict.is_grade
     assert verdict.score == 0
     assert "Return names, not Member objects" in text_of(verdict)
@@ -437,7 +448,7 @@ def test_one_failed_check_of_the_main_idea_is_enough_for_less_than_half() -> Non
     ],
 )
 def test_check_keeps_its_guess_if_the_mistake_is_another_one(chapter, old, new, guess, tmp_path) -> None:
-    verdict = check_piece(chapter, piece(tmp_path, old, new, chapter), whole=False)
+    verdict = check_piece(chapter, piece(tmp_path, old, new, chapter), CheckOptions(run_all=False))
     assert verdict.failures
     assert not re.search(guess, " ".join(check.failure.likely for check in verdict.failures))
 
@@ -468,13 +479,13 @@ def test_a_check_can_be_a_property_of_hypothesis(private_names: bool, tmp_path: 
         monkeypatch.setattr(hypothesis_setup, "SETTINGS", "gone")
     chapter = msgspec.structs.replace(PLACEMENT, folder=tmp_path)
     chapter.starter.write_text(PLACEMENT.starter_text, encoding="utf-8")
-    chapter.checks.write_text(PROPERTIES, encoding="utf-8")
+    chapter.checks_file.write_text(PROPERTIES, encoding="utf-8")
     monkeypatch.chdir(tmp_path)
     with isolated():
         small, flaky = run_here(chapter, chapter.starter, 1, (), limited=True).checks
         assert settings().max_examples == hypothesis_setup.EXAMPLES
     assert (small.failure.got, flaky.failure.got) == ("1001", "different answers")
-    assert {*tmp_path.iterdir()} == {chapter.starter, chapter.checks}
+    assert {*tmp_path.iterdir()} == {chapter.starter, chapter.checks_file}
 
 
 # -- reports -------------------------------------------------------------------------------------

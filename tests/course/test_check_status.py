@@ -7,17 +7,18 @@ from msgspec.structs import replace
 
 from kvlab.cli.terminal.check_status import status_lines
 from kvlab.cli.watch import Progress
+from kvlab.course.catalog import find_exercise
 from kvlab.course.digests import digest
 from kvlab.course.engine import part_executor
-from kvlab.course.engine.check_parts import parts_of
 from kvlab.course.engine.status_text import SHRINKING, TRACING, about_hotspot
 from kvlab.course.engine.worker_pool import by_urgency
-from kvlab.course.exercise_interface import exercise, mydb
+from kvlab.course.mydb.step import mydb
 from kvlab.course.mydb.task import EARLIER
 from kvlab.course.runner.answer_file import Answer, AnswerReader
-from kvlab.course.runner.project_checker import Grading
+from kvlab.course.runner.job import CheckOptions
+from kvlab.course.runner.project_checker import DesignChecker
 from kvlab.course.verdict import Check, CheckOutcome, Checkpoint, CheckStatus, Hotspot, PartResults
-from kvlab.course.verdict_text import ROWS, verdict_lines
+from kvlab.course.verdict_text import ROWS, Layout, verdict_lines
 from tests.course.verdicts import EACH_CHECK
 from tests.helpers.seeds import sample
 from tests.mydb.edits import WRONG, edited
@@ -26,11 +27,13 @@ PASSED, FAILED = CheckOutcome.PASSED, CheckOutcome.FAILED
 
 
 def shown(status, name="mydb-9", seconds=0, **options):
-    return " ".join(line.strip() for line, _ in status_lines(exercise(name), status, seconds, 80, **options))
+    return " ".join(
+        line.strip() for line, _ in status_lines(find_exercise(name), status, seconds, 80, **options)
+    )
 
 
-def screen(verdict, **options):
-    return [line for line, _ in verdict_lines(verdict, "", columns=80, **options)]
+def screen(verdict, tracing=False):
+    return [line for line, _ in verdict_lines(verdict, "", Layout(columns=80), tracing=tracing)]
 
 
 def passes_of(parts, piece):
@@ -62,8 +65,10 @@ def test_status_says_how_long_and_how_far():
         "Now checking (5 of 36 random runs done): R  "
         "Why it's slow: your `run` ran once, with about 12 million turns of its loops."
     )
-    assert "(5 of 36 earlier milestones done)" in shown(replace(status, milestone=EARLIER))
-    first = mydb(9).project.milestones[0]
+    assert "(5 of 36 earlier milestones done)" in shown(
+        replace(status, unit=mydb(9).check_parts([EARLIER])[0].unit)
+    )
+    first = mydb(9).milestones[0]
     assert first.example.splitlines()[0] in shown(replace(status, milestone=first.name), with_task=True)
 
 
@@ -73,12 +78,12 @@ def test_function_without_a_loop_is_only_called_too_often():
 
 @pytest.mark.parametrize("step", range(1, 10))
 def test_own_milestones_come_before_the_long_ones(step):
-    own = [part.is_own for part in parts_of(mydb(step).project)]
+    own = [part.is_own for part in mydb(step).check_parts()]
     assert own == sorted(own, reverse=True)
 
 
 def test_second_core_takes_the_current_milestone_and_later_the_fuzzer():
-    parts, fuzzer = parts_of(mydb(5).project), "survives_the_fuzzer"
+    parts, fuzzer = mydb(5).check_parts(), "survives_the_fuzzer"
     assert by_urgency(parts, parts[0], parts[7].group)[:3] == [parts[0], parts[7], parts[1]]
     assert by_urgency(parts, parts[0], fuzzer) == parts
     late = [part for part in parts if not part.is_own]
@@ -89,7 +94,9 @@ def test_second_core_takes_the_current_milestone_and_later_the_fuzzer():
 def test_fuzzer_counts_its_runs_up_to_the_true_total(monkeypatch):
     monkeypatch.setattr(part_executor, "NEWS_S", 0)
     of, seen = mydb(4), []
-    grading = Grading(of, of.project.solution_file, whole=False, fenced=False, on_status=seen.append)
+    grading = DesignChecker(
+        of, of.solution_file, CheckOptions(run_all=False, restricted=False), on_status=seen.append
+    )
     assert grading.verdict(passes_of(grading.parts[:-1], grading.piece)).passed
     fuzzing = [status for status in seen if status.milestone == "survives_the_fuzzer"]
     done = [status.runs_done for status in fuzzing]
@@ -104,9 +111,14 @@ def test_fuzzer_counts_its_runs_up_to_the_true_total(monkeypatch):
 @pytest.mark.parametrize(("step", "edits"), sample(EACH_CHECK, one_in=14))
 def test_trace_moves_no_line_of_the_verdict(step, edits, tmp_path):
     seen = []
-    final = Grading(mydb(step), edited(step, edits, tmp_path), whole=False, on_status=seen.append).verdict()
+    final = DesignChecker(
+        mydb(step), edited(step, edits, tmp_path), CheckOptions(run_all=False), on_status=seen.append
+    ).verdict()
     early = seen[-1].verdict
-    assert (early.milestones, early.first.failure.counterexample.calls) == (final.milestones, ())
+    assert (early.progress.milestones, early.first.failure.counterexample.calls) == (
+        final.progress.milestones,
+        (),
+    )
     *lines, _, waiting = screen(early, tracing=True)
     assert (lines, waiting) == (screen(final)[: len(lines)], TRACING)
 
@@ -116,7 +128,11 @@ def test_trace_moves_no_line_of_the_verdict(step, edits, tmp_path):
 def test_prints_do_not_make_the_verdict_jump_in_watch(rows, tmp_path):
     prints = {"import kvlab": "import kvlab\nfor i in range(20): print(i)"}
     piece, seen = edited(1, prints | WRONG[1, "evicts_the_least_recently_used"][0], tmp_path), []
-    final = Progress(mydb(1), Grading(mydb(1), piece, whole=False, on_status=seen.append).verdict(), None)
+    final = Progress(
+        mydb(1),
+        DesignChecker(mydb(1), piece, CheckOptions(run_all=False), on_status=seen.append).verdict(),
+        None,
+    )
     early = replace(final, verdict=seen[-1].verdict, is_tracing=True)
     before, after = (now.screen(piece, columns=80, rows=rows)[1 - rows :] for now in (early, final))
     (heading,) = (line for line in after if "of 9 fails" in line[0])
@@ -126,7 +142,7 @@ def test_prints_do_not_make_the_verdict_jump_in_watch(rows, tmp_path):
 @pytest.mark.long
 def test_random_run_has_no_headline_until_it_is_short(tmp_path):
     piece, seen = edited(2, WRONG[2, "survives_the_fuzzer"][0], tmp_path), []
-    grading = Grading(mydb(2), piece, whole=False, on_status=seen.append)
+    grading = DesignChecker(mydb(2), piece, CheckOptions(run_all=False), on_status=seen.append)
     final = grading.verdict(passes_of([part for part in grading.parts if part.is_own], piece))
     *lines, _, waiting = screen(seen[-1].verdict, tracing=True)
     assert (lines, waiting) == (screen(final)[: len(lines)], SHRINKING)
@@ -138,7 +154,7 @@ def test_verdict_names_the_slow_function(passes, tmp_path, monkeypatch):
     monkeypatch.setattr("kvlab.course.engine.check_parts.SLOW_STEPS", 10_000)
     slow = {"import kvlab": "import kvlab\ndef idle():\n    [x for x in range(5000)]\nidle()"}
     piece = edited(1, slow | ({} if passes else WRONG[1, "evicts_the_least_recently_used"][0]), tmp_path)
-    lines = screen(Grading(mydb(1), piece, whole=False).verdict())
+    lines = screen(DesignChecker(mydb(1), piece, CheckOptions(run_all=False)).verdict())
     assert any(line.startswith("Why it's slow: your `idle` ran") for line in lines)
     assert len(lines) <= ROWS
 
@@ -158,7 +174,9 @@ def test_half_a_line_waits_for_its_end_and_an_unsigned_one_never_counts(tmp_path
 )
 def test_optional_milestone_counts_only_if_it_is_wanted_after_a_pass(is_wanted, last, counts):
     of, counted = mydb(9), {}
-    grading = Grading(of, of.project.solution_file, optional=is_wanted, on_result=counted.__setitem__)
+    grading = DesignChecker(
+        of, of.solution_file, CheckOptions(run_optional=is_wanted), on_result=counted.__setitem__
+    )
     *_, required, optional = (part.name for part in grading.parts)
     known = passes_of(grading.parts, grading.piece)
     known.results[required] = Check(
@@ -171,6 +189,8 @@ def test_optional_milestone_counts_only_if_it_is_wanted_after_a_pass(is_wanted, 
 @pytest.mark.long
 def test_report_is_given_the_text_of_the_last_new_milestone(monkeypatch):
     monkeypatch.setattr("kvlab.course.engine.run_checks.Earlier", earlier := Mock())
-    grading = Grading(mydb(1), mydb(1).project.solution_file, checkpoint=Checkpoint(("first",), "a = 1"))
+    grading = DesignChecker(
+        mydb(1), mydb(1).solution_file, CheckOptions(checkpoint=Checkpoint(("first",), "a = 1"))
+    )
     grading.run_part(grading.parts[0])
     assert earlier.call_args.kwargs["passing"] == "a = 1"

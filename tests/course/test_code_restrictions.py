@@ -15,6 +15,7 @@ import pytest
 from kvlab.course.pieces import loader
 from kvlab.course.runner import child_process
 from kvlab.course.runner.child_process import check_piece
+from kvlab.course.runner.job import CheckOptions
 from kvlab.course.verdict_text import verdict_lines
 from kvlab.world.child_imports import same_imports
 from tests.helpers.real_grader import RealGraders
@@ -149,14 +150,14 @@ def test_piece_can_print_a_traceback_which_reads_its_lines(tmp_path: Path) -> No
     assert old in text
     path = tmp_path / STORE.piece
     path.write_text(text.replace(old, f"    __import__('traceback').print_stack()\n{old}"), encoding="utf-8")
-    assert check_piece(STORE, path, only=["check_get_finds_what_you_put"]).passed
+    assert check_piece(STORE, path, CheckOptions(only=["check_get_finds_what_you_put"])).passed
 
 
 def judged(text: str, folder: Path, chapter: loader.Chapter = STORE, only: tuple[str, ...] = ()) -> str:
     """Check a piece with this text, which must fail. Returns the printed verdict."""
     path = folder / chapter.piece
     path.write_text(text, encoding="utf-8")
-    verdict = check_piece(chapter, path, only=only, whole=False)
+    verdict = check_piece(chapter, path, CheckOptions(only=only, run_all=False))
     assert not verdict.passed
     return "\n".join(line for line, _ in verdict_lines(verdict, "kvlab check"))
 
@@ -268,7 +269,7 @@ sqlite3.connect(":memory:").executescript("CREATE TABLE t(x); VACUUM").connectio
 """
     path = tmp_path / STORE.piece
     path.write_text(STORE.file("solution.py").read_text(encoding="utf-8") + habits, encoding="utf-8")
-    assert check_piece(STORE, path, only=["check_it_works_in_a_node"]).passed
+    assert check_piece(STORE, path, CheckOptions(only=["check_it_works_in_a_node"])).passed
 
 
 @pytest.mark.usefixtures("_new_python")
@@ -282,7 +283,7 @@ def test_piece_can_import_a_module_that_python_has_not_compiled(
     monkeypatch.delenv("PYTHONDONTWRITEBYTECODE", raising=False)
     path = tmp_path / STORE.piece
     path.write_text(STORE.file("solution.py").read_text(encoding="utf-8") + "\n\nimport never_seen\n")
-    assert check_piece(STORE, path, only=["check_get_finds_what_you_put"]).passed
+    assert check_piece(STORE, path, CheckOptions(only=["check_get_finds_what_you_put"])).passed
 
 
 def test_modules_that_python_keeps_compiled_in_another_folder_can_be_imported(tmp_path, monkeypatch):

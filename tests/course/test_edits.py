@@ -11,9 +11,10 @@ from click.testing import CliRunner
 
 from kvlab.cli import main
 from kvlab.course import workspace
+from kvlab.course.catalog import find_exercise
 from kvlab.course.chapters import chapter
 from kvlab.course.curriculum import Step, Stop, Track, place
-from kvlab.course.exercise_interface import exercise, mydb
+from kvlab.course.mydb.step import mydb
 from kvlab.course.progress import current_exercise, starting_file
 from kvlab.course.progress.edits import EDITS
 from kvlab.course.workspace_zip import unpack
@@ -72,16 +73,16 @@ def test_skipped_code_moves_the_place_again_only_with_its_next_change(mine):
 
 def test_of_two_new_edits_the_later_step_is_the_place_unless_you_check_the_other(mine):
     mine.go_to(Stop(1, Step.LEARN))
-    add(mine, exercise("stale-cache"), saved_s=2)
+    add(mine, find_exercise("stale-cache"), saved_s=2)
     add(mine, chapter(5), saved_s=1)
     assert here(mine) == Stop(5, Step.BUILD)
-    check(mine, exercise("stale-cache"), passes=False)
+    check(mine, find_exercise("stale-cache"), passes=False)
     assert here(mine) == Stop(1, Step.REPAIR)
 
 
 def test_commands_stay_with_the_code_that_you_changed_last(mine):
     mine.choose_track(Track.PIECES)
-    card = exercise("gift-card")
+    card = find_exercise("gift-card")
     for of in (card, chapter(5), chapter(3)):
         add(mine, of)
         check(mine, of, passes=False)

@@ -10,14 +10,15 @@ from msgspec.structs import replace
 
 from kvlab.cli import main
 from kvlab.course import workspace
+from kvlab.course.catalog import find_exercise
 from kvlab.course.chapters import chapter, chapters, read_toml
 from kvlab.course.engine.run_checks import run_checks
-from kvlab.course.exercise_interface import exercise, unchecked
 from kvlab.course.projects.metrics import figures
 from kvlab.course.runner.choose_hint import NUDGES, hints_for
-from kvlab.course.runner.project_checker import Grading
+from kvlab.course.runner.job import CheckOptions
+from kvlab.course.runner.project_checker import DesignChecker
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
-from kvlab.course.verdict_text import failure_lines, verdict_lines
+from kvlab.course.verdict_text import Layout, failure_lines, verdict_lines
 from kvlab.design.examples import example
 from tests.helpers.variants import design_file
 
@@ -34,11 +35,11 @@ def failing(number: int, *names: str) -> PieceVerdict:
         else Check(name, f"Rule of {name}.", CheckOutcome.PASSED)
         for name in of.check_names
     ]
-    return replace(unchecked(of, of.piece, 1), checks=tuple(checks))
+    return replace(of.empty_verdict(of.piece, 1), checks=tuple(checks))
 
 
 def lines(verdict: PieceVerdict, **options) -> list[str]:
-    return [line for line, _ in verdict_lines(verdict, "kvlab check", **options)]
+    return [line for line, _ in verdict_lines(verdict, "kvlab check", Layout(**options))]
 
 
 # -- the list of checks --------------------------------------------------------------------------
@@ -78,9 +79,9 @@ def test_piece_that_passes_sees_all_its_checks():
 
 @pytest.mark.long
 def test_figures_name_their_own_situations_and_the_projects_own_delay():
-    of = exercise("too-big")
-    project = replace(of.project, hop_ms=7, checks=of.project.checks[:1])
-    verdict = Grading(replace(of, project=project), example("abd"), fenced=False).verdict()
+    of = find_exercise("too-big")
+    project = replace(of, hop_ms=7, checks=of.checks[:1])
+    verdict = DesignChecker(project, example("abd"), CheckOptions(restricted=False)).verdict()
     said = " ".join(lines(verdict))
     assert "100% while one server is dead, 60% while a minority is cut off" in said
     assert "0% while no server reaches any other" in said
@@ -91,7 +92,7 @@ def test_figures_name_their_own_situations_and_the_projects_own_delay():
 @pytest.mark.long
 def test_random_run_that_was_not_shortened_is_not_shown():
     piece = design_file(Path(__file__).parents[1] / "projects/designs/half/no_write_back")
-    (check,) = run_checks(exercise("too-big").project, piece, only=["survives_anything"], shrinks=False)
+    (check,) = run_checks(find_exercise("too-big"), piece, only=["survives_anything"], shrinks=False)
     said = " ".join(" ".join(line for line, _ in failure_lines(check, "kvlab check too-big", 1)).split())
     assert "shortest" not in said
     assert "more lines" not in said
@@ -129,7 +130,7 @@ def test_each_later_part_has_its_nudge_and_as_many_hints(number):
     assert all(len(hints) == len(first) and all(hint.text for hint in hints) for hints in later)
 
 
-@pytest.mark.parametrize("verdict", [None, failing(7), unchecked(chapter(7), "members.py", 1, Failure())])
+@pytest.mark.parametrize("verdict", [None, failing(7), chapter(7).empty_verdict("members.py", 1, Failure())])
 def test_without_a_failed_check_all_hints_are_whole(verdict):
     assert hints_for(chapter(7), verdict) == chapter(7).hints
 

@@ -8,7 +8,7 @@ from kvlab.course import checking
 from kvlab.course.pieces import loader
 from kvlab.course.runner.debugging import run_here
 from kvlab.course.verdict import Check, CheckOutcome
-from kvlab.course.verdict_text import failure_lines, verdict_lines
+from kvlab.course.verdict_text import Layout, failure_lines, verdict_lines
 from tests.helpers.pasting import isolated
 from tests.helpers.variants import edited
 
@@ -60,7 +60,7 @@ def test_a_mistake_fails_only_checks_that_are_about_it(number, changes, checks, 
     verdict = graded(tmp_path, number, *changes)
     assert failed(verdict) == checks, verdict.first
     assert verdict.score == len(verdict.checks) - len(checks) or changes == [ALL_BUCKETS]  # the main idea
-    said = " ".join(line for line, _ in verdict_lines(verdict, "", columns=999))
+    said = " ".join(line for line, _ in verdict_lines(verdict, "", Layout(columns=999)))
     assert ("ours stood in" in said) == (number in (2, 10))
 
 

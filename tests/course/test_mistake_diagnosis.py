@@ -7,7 +7,8 @@ import pytest
 from kvlab.course.chapters import chapter, chapters
 from kvlab.course.pieces.error_hints import of_another_kind
 from kvlab.course.pieces.fallbacks import unwritten
-from kvlab.course.runner.piece_checker import PieceRun
+from kvlab.course.runner.job import CheckOptions
+from kvlab.course.runner.piece_checker import PieceChecker
 from tests.helpers.pasting import isolated
 
 pytestmark = pytest.mark.long
@@ -15,7 +16,11 @@ pytestmark = pytest.mark.long
 
 def first_failure(of, path, check):
     with isolated():
-        return PieceRun(of, path, only=[check], small=False, tick_s=0, fenced=False).grade().first.failure
+        return (
+            PieceChecker(of, path, CheckOptions(only=[check], shrink=False, tick_s=0, restricted=False))
+            .verdict()
+            .first.failure
+        )
 
 
 @pytest.fixture

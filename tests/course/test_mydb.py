@@ -19,14 +19,14 @@ from kvlab.cli.terminal import keyboard
 from kvlab.course import workspace
 from kvlab.course.chapters import chapter
 from kvlab.course.curriculum import FINALE, Step, Stop, Track, track_of
-from kvlab.course.exercise_interface import mydb
+from kvlab.course.mydb.step import mydb
 from kvlab.course.progress import current_exercise, starting_file, user_state
 from kvlab.course.progress.file import done_in
 from kvlab.course.workspace_zip import unpack
 from kvlab.errors import UserError
 from kvlab.lab.progress.reader_progress import Reader
 
-OURS = mydb(1).project.solution_file.read_text()
+OURS = mydb(1).solution_file.read_text()
 WITHOUT_A_LIMIT = """import kvlab
 
 class Mine(kvlab.Node):
@@ -198,7 +198,7 @@ def test_progress_reports_mydb_apart_from_the_pieces_and_leads_to_the_finale(min
 
 @pytest.mark.processes
 def test_commands_lead_from_the_empty_class_to_a_pass(mine):
-    first, _, _, fourth, *_ = mydb(1).project.milestones
+    first, _, _, fourth, *_ = mydb(1).milestones
     said = kvlab("hint")
     assert all(words in said for words in ("an empty class", first.rule, "Tip 1 of"))
     assert "doesn't pass yet" in kvlab("solution mydb-1")

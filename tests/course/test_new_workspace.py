@@ -7,9 +7,10 @@ from pathlib import Path
 import pytest
 
 from kvlab.course import workspace
+from kvlab.course.catalog import find_exercise
 from kvlab.course.chapters import chapter, chapters
 from kvlab.course.curriculum import Step, Stop, Track
-from kvlab.course.exercise_interface import exercise, mydb
+from kvlab.course.mydb.step import mydb
 from kvlab.course.progress import starting_file
 from kvlab.course.runner.watcher import PieceWatcher
 from kvlab.course.workspace_zip import unpack
@@ -45,8 +46,8 @@ def test_it_begins_with_a_readme_the_first_task_and_the_first_lesson(mine):
 
 def test_files_that_arrive_are_no_work(mine):
     for key in (3, "too-big", "zombie"):
-        assert not mine.has_begun(exercise(key))
-        assert mine.piece(exercise(key)).read_text() == exercise(key).starter_text
+        assert not mine.has_begun(find_exercise(key))
+        assert mine.piece(find_exercise(key)).read_text() == find_exercise(key).starter_text
     assert not mine.has_begun(mydb(1))
     assert (mine.progress(), mine.track()) == ({}, Track.MYDB)
 
@@ -59,7 +60,7 @@ def test_first_task_is_introduced_once_and_keeps_its_comments(mine):
 
 
 def test_work_on_the_first_task_counts_before_any_command(mine):
-    mine.piece(mydb(1)).write_text(mydb(1).project.solution_file.read_text())
+    mine.piece(mydb(1)).write_text(mydb(1).solution_file.read_text())
     assert not starting_file.begin(mine, mydb(1))
     assert mine.has_begun(mydb(1))
 
@@ -81,7 +82,7 @@ def test_a_command_brings_the_folder_that_it_needs(mine, command, file):
 def test_a_page_of_the_book_brings_the_folder_that_it_needs(mine):
     with PieceWatcher(mine, chapter(3)) as watcher:
         assert watcher.piece.is_file()
-    assert OwnFiles.of_case(exercise("zombie"), mine).repair.is_file()
+    assert OwnFiles.of_case(find_exercise("zombie"), mine).repair.is_file()
 
 
 def test_the_lesson_that_the_next_step_names_is_there_with_its_case(mine):

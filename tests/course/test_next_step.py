@@ -12,9 +12,9 @@ from click.testing import CliRunner
 from kvlab.cli import main
 from kvlab.cli.progress.next_step import after_pass, way_back, way_lines
 from kvlab.course import workspace
+from kvlab.course.catalog import case_of, find_exercise
 from kvlab.course.chapters import chapter, chapters
 from kvlab.course.curriculum import FINALE, Step, Stop, path, way
-from kvlab.course.exercise_interface import case_of, exercise
 from kvlab.course.progress import user_state
 from kvlab.course.progress.file import done_in
 from kvlab.course.workspace_zip import unpack
@@ -254,12 +254,12 @@ def test_a_pass_ends_with_one_command(mine, key, place, command):
     if place:
         mine.note(key, "build")
         mine.go_to(place)
-    said = " ".join(line for line, _ in after_pass(mine, exercise(key)))
+    said = " ".join(line for line, _ in after_pass(mine, find_exercise(key)))
     assert re.findall(r"kvlab \w+ \S+", said.partition("Is it homework?")[2]) == [command]
 
 
 def test_a_pass_that_advises_to_skip_says_how(mine):
-    said = " ".join(line for line, _ in after_pass(mine, exercise("mydb-1")))
+    said = " ".join(line for line, _ in after_pass(mine, find_exercise("mydb-1")))
     assert "Or skip to Learn" in said.partition("You can skip it")[2]
 
 

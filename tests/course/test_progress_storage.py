@@ -16,9 +16,9 @@ from click.testing import CliRunner
 
 from kvlab.cli import main
 from kvlab.course import paste, workspace
+from kvlab.course.catalog import find_exercise
 from kvlab.course.chapters import chapter
 from kvlab.course.curriculum import Step, Stop
-from kvlab.course.exercise_interface import exercise
 from kvlab.course.progress import current_exercise, user_state
 from kvlab.course.progress.edits import EDITS
 from kvlab.lab.book.pages.create_workspace import make_or_use
@@ -289,7 +289,7 @@ def test_code_that_has_passed_moves_no_place_when_you_change_and_check_it(mine):
 @pytest.mark.long
 def test_repair_that_follows_a_first_win_holds_the_place(mine):
     mine.note("zombie", "break")
-    mine.piece(exercise("zombie")).write_text("ROOM = 3\n")
+    mine.piece(find_exercise("zombie")).write_text("ROOM = 3\n")
     mine.note(10, "break")
     assert Reader(mine).way().here == Stop(9, Step.REPAIR)
 

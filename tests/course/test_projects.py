@@ -16,9 +16,11 @@ from click.testing import CliRunner, Result
 from kvlab.cli import main
 from kvlab.cli.watch import Progress
 from kvlab.course import as_test, workspace, workspace_zip
-from kvlab.course.exercise_interface import exercise
+from kvlab.course.catalog import find_exercise
 from kvlab.course.runner.child_process import check_piece
-from kvlab.course.runner.project_checker import Grading
+from kvlab.course.runner.grader_main import check_in_process
+from kvlab.course.runner.job import CheckOptions
+from kvlab.course.runner.project_checker import DesignChecker
 from kvlab.course.runner.watcher import PieceWatcher
 from kvlab.design.examples import example
 from kvlab.errors import UserError
@@ -118,8 +120,10 @@ def test_a_teachers_file_stands_for_a_name(mine: workspace.Workspace) -> None:
 
 @pytest.mark.long
 def test_watch_fits_a_failure_into_a_small_window() -> None:
-    of, piece = exercise("too-big"), put("projects/too-big/too_big.py", ALONE)
-    now = Progress(of, Grading(of, piece, whole=False).verdict(), None, replay="kvlab run it")
+    of, piece = find_exercise("too-big"), put("projects/too-big/too_big.py", ALONE)
+    now = Progress(
+        of, DesignChecker(of, piece, CheckOptions(run_all=False)).verdict(), None, replay="kvlab run it"
+    )
     assert now.verdict.first is not None
     assert now.verdict.first.failure is not None
     found = now.verdict.first.failure.counterexample
@@ -135,7 +139,7 @@ def test_watch_fits_a_failure_into_a_small_window() -> None:
 @pytest.mark.processes
 def test_a_new_save_ends_the_checks_of_the_old_file(mine: workspace.Workspace) -> None:
     piece = put("projects/too-big/too_big.py", ALONE.replace("self.store[key] = value", "sum(iter(int, 1))"))
-    with PieceWatcher(mine, exercise("too-big")) as watcher:
+    with PieceWatcher(mine, find_exercise("too-big")) as watcher:
         assert watcher.check(report=lambda _: piece.write_text(ALONE) and None) is None
 
 
@@ -174,7 +178,7 @@ def test_hints_are_noted_in_a_file_with_a_number(mine: workspace.Workspace) -> N
 def test_a_zip_brings_the_design_along(mine: workspace.Workspace, tmp_path: Path) -> None:
     put("projects/too-big/too_big.py", ALONE)
     made = Path(shutil.make_archive(str(tmp_path / "work"), "zip", mine.folder))
-    assert workspace_zip.unpack(made, tmp_path / "new").piece(exercise("too-big")).read_text() == ALONE
+    assert workspace_zip.unpack(made, tmp_path / "new").piece(find_exercise("too-big")).read_text() == ALONE
 
 
 @pytest.mark.long
@@ -203,15 +207,16 @@ def test_two_windows_lose_no_note(mine: workspace.Workspace) -> None:
 )
 def test_a_design_is_fenced_like_any_piece(line: str, refusal: str) -> None:
     # The line with a lambda would change this process.
-    check = check_piece if "lambda" in line else lambda *args, **options: Grading(*args, **options).verdict()
-    verdict = check(exercise("rush.toml"), put("rush.py", f"{RIGHT}\n{line}\n"), only=["answers"])
+    check = check_piece if "lambda" in line else check_in_process
+    piece = put("rush.py", f"{RIGHT}\n{line}\n")
+    verdict = check(find_exercise("rush.toml"), piece, CheckOptions(only=["answers"]))
     assert refusal in verdict.problem.got if refusal else verdict.passed
 
 
 @pytest.mark.processes
 def test_a_slow_machine_gives_no_grade() -> None:
     piece = put("rush.py", ALONE.replace("self.store[key] = value", "sum(iter(int, 1))"))
-    verdict = check_piece(exercise("rush.toml"), piece, limit_s=1)
+    verdict = check_piece(find_exercise("rush.toml"), piece, CheckOptions(limit_s=1))
     assert not verdict.is_grade
 
 
@@ -222,7 +227,7 @@ def test_a_slow_machine_gives_no_grade() -> None:
 def test_a_project_counts_only_if_it_is_named() -> None:
     put("class/Ann Lee/gift-card (1).py", ALONE)
     put("class/Ann Lee/ring.py", "def joined(): ...\n")
-    put("class/Bo Roe/gift_card.py", exercise("gift-card").starter_text)
+    put("class/Bo Roe/gift_card.py", find_exercise("gift-card").starter_text)
     put("class/Bo Roe/raft.py", ALONE)
     put("class/Bo Roe/too_big.py", RIGHT)
 

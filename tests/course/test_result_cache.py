@@ -5,18 +5,21 @@ import sys
 import pytest
 from click.testing import CliRunner
 from msgspec import to_builtins
+from msgspec.structs import replace
 
 from kvlab.cli import main
 from kvlab.course import workspace
+from kvlab.course.catalog import find_exercise
 from kvlab.course.digests import digest
 from kvlab.course.engine.part_executor import Executor
 from kvlab.course.engine.reuse_results import still_valid
-from kvlab.course.exercise_interface import exercise, mydb
 from kvlab.course.mydb.solutions import solution_text
+from kvlab.course.mydb.step import mydb
 from kvlab.course.progress import user_state
 from kvlab.course.runner import child_process, result_cache
-from kvlab.course.runner.project_checker import Grading
-from kvlab.course.runner.result_cache import Caching, ResultCache
+from kvlab.course.runner.job import Caching, CheckOptions
+from kvlab.course.runner.project_checker import DesignChecker
+from kvlab.course.runner.result_cache import ResultCache
 from kvlab.course.verdict import Check, CheckOutcome, Checkpoint, PartResults
 from kvlab.explain.violation import Crash
 from tests.course.verdicts import EACH_CHECK, timeless
@@ -25,11 +28,14 @@ from tests.mydb.edits import WRONG, edited
 
 PRINTS = {"import kvlab": "import kvlab\nprint('hello')"}
 OF = mydb(1)
+INTERRUPTED = replace(OF.empty_verdict("mydb_1.py", 1), accident="it was ended")
 
 
 def graded(of, piece, known=None, **options):
     results = {}
-    verdict = Grading(of, piece, whole=False, on_result=results.__setitem__, **options).verdict(known)
+    verdict = DesignChecker(
+        of, piece, CheckOptions(run_all=False, **options), on_result=results.__setitem__
+    ).verdict(known)
     return timeless(verdict), PartResults(piece.read_text(), results)
 
 
@@ -59,7 +65,7 @@ def test_new_comment_starts_no_new_search(tmp_path, monkeypatch):
 
 @pytest.mark.long
 def test_new_comment_runs_no_check_of_a_case_again(tmp_path, monkeypatch):
-    of = exercise("stale-cache")
+    of = find_exercise("stale-cache")
     (piece := tmp_path / of.piece).write_text(of.starter_text)
     assert_comments_only_move_lines(of, piece, monkeypatch)
 
@@ -77,47 +83,47 @@ def test_other_code_keeps_no_result(text):
 def piece(tmp_path):
     """A file that is at its second milestone, and has a stored verdict."""
     (piece := tmp_path / OF.piece).write_text(solution_text(1, 1))
-    verdict, known = graded(OF, piece, fenced=False)
+    verdict, known = graded(OF, piece, restricted=False)
     cache(piece).store(known.results, verdict)
     return piece
 
 
-def cache(piece, of=OF, seed=1, earlier="", caching=Caching.REUSE):
-    return ResultCache(of, piece, seed, earlier, caching)
+def cache(piece, of=OF, **options):
+    return ResultCache(of, piece, CheckOptions(**{"run_all": False, "caching": Caching.REUSE, **options}))
 
 
 @pytest.mark.long
 def test_stored_verdict_is_for_one_exercise_seed_python_kvlab_and_text(piece, monkeypatch):
-    assert cache(piece).verdict(None).first
-    for other in ({"seed": 2}, {"of": mydb(2)}, {"earlier": "x"}, {"caching": Caching.REFRESH}):
+    assert cache(piece).verdict().first
+    for other in ({"seed": 2}, {"of": mydb(2)}, {"previous_text": "x"}, {"caching": Caching.REFRESH}):
         assert not cache(piece, **other).parts.results
     for update in ((sys, "version", "3.99"), (result_cache, "_kvlab_files", list)):
         with monkeypatch.context() as patch:
             patch.setattr(*update)
             assert not cache(piece).parts.results
     piece.write_text(piece.read_text() + "# new\n")
-    assert cache(piece).verdict(None) is None
+    assert cache(piece).verdict() is None
 
 
 def test_stored_verdict_follows_the_checkpoint_of_now(piece):
-    assert (
-        cache(piece).verdict(Checkpoint(tuple(one.name for one in OF.project.milestones), "x")).has_regressed
-    )
-    assert not cache(piece).verdict(Checkpoint((), "x")).is_begun
+    all_passed = Checkpoint(tuple(one.name for one in OF.milestones), "x")
+    assert cache(piece, checkpoint=all_passed).verdict().progress.has_regressed
+    assert not cache(piece, checkpoint=Checkpoint((), "x")).verdict().progress.is_begun
 
 
 def test_results_of_another_save_are_not_stored(piece):
     old = cache(piece)
     piece.write_text(solution_text(1))
-    cache(piece).store(old.parts.results, old.verdict(None))
-    assert cache(piece).verdict(None) is None
+    cache(piece).store(old.parts.results, old.verdict())
+    assert cache(piece).verdict() is None
 
 
 @pytest.mark.long
 def test_interrupted_check_of_a_new_comment_keeps_the_failure(piece):
     old = cache(piece).parts
     piece.write_text(text := old.text + "# new\n")
-    cache(piece).store({name: one for name, one in still_valid(old, text).items() if one.passed}, None)
+    passed = {name: one for name, one in still_valid(old, text).items() if one.passed}
+    cache(piece).store(passed, INTERRUPTED)
     assert cache(piece).parts == old
 
 
@@ -125,8 +131,8 @@ def test_interrupted_check_of_a_new_comment_keeps_the_failure(piece):
 def test_interrupted_check_of_new_code_inherits_nothing(piece):
     piece.write_text(text := solution_text(1))
     results = {"a/0": Check("a", "", CheckOutcome.PASSED, digest=digest(text))}
-    cache(piece).store(results, None)
-    assert (cache(piece).parts, cache(piece).verdict(None)) == (PartResults(text, results), None)
+    cache(piece).store(results, INTERRUPTED)
+    assert (cache(piece).parts, cache(piece).verdict()) == (PartResults(text, results), None)
 
 
 @pytest.mark.long
@@ -134,13 +140,13 @@ def test_cache_stays_small_and_survives_damage(piece, monkeypatch):
     monkeypatch.setattr(result_cache, "FILES_MAX", 2)
     results, folder = cache(piece).parts.results, user_state.folder() / "results"
     for seed in (2, 3, 4):
-        cache(piece, seed=seed).store(results, None)
+        cache(piece, seed=seed).store(results, INTERRUPTED)
     assert len([*folder.iterdir()]) == 2
     for file in folder.iterdir():
         file.write_bytes(b'{"parts": "\xff')
     assert not cache(piece, seed=4).parts.results
     monkeypatch.setenv("XDG_STATE_HOME", str(piece))  # no folder can be made there
-    cache(piece).store(results, None)
+    cache(piece).store(results, INTERRUPTED)
     assert not cache(piece).parts.results
 
 
@@ -162,6 +168,6 @@ def test_only_commands_for_a_person_reuse_a_verdict(tmp_path, monkeypatch):
     assert jobs_of("check mydb-1")
     for line in ("hint mydb-1", "check mydb-1 --play --plain", "check mydb-1 --pdb"):
         assert not jobs_of(line), line
-    assert not jobs_of("check mydb-1")[0]["known"].results, "a pipe may be an autograder"
+    assert not jobs_of("check mydb-1")[0].known.results, "a pipe may be an autograder"
     for option in ("--json", "--junit out.xml", "--gradescope out.json"):
-        assert "known" not in jobs_of(f"check mydb-1 {option}")[0]
+        assert jobs_of(f"check mydb-1 {option}")[0].known is None

@@ -23,7 +23,7 @@ from click.testing import CliRunner
 from kvlab.cli import main
 from kvlab.course import workspace
 from kvlab.course.curriculum import Track
-from kvlab.course.exercise_interface import mydb
+from kvlab.course.mydb.step import mydb
 from kvlab.course.pieces import loader
 from kvlab.course.workspace import Workspace
 from tests.projects.alone import ALONE

@@ -14,7 +14,7 @@ from click.testing import CliRunner, Result
 
 from kvlab.cli import check, main
 from kvlab.course import workspace
-from kvlab.course.exercise_interface import exercise, unchecked
+from kvlab.course.catalog import find_exercise
 from kvlab.course.projects import workspace_files
 from kvlab.design.examples import example
 from kvlab.grade import batch
@@ -125,7 +125,9 @@ def test_tests_run_from_any_folder_after_the_workspace_has_moved(
     monkeypatch.chdir(tmp_path / "far")
     moved = (tmp_path / "kv").rename(tmp_path / "far" / "moved")
     runpy.run_path(str(moved / TESTS))["test_answers"]()
-    (moved / PIECE).write_text(exercise("too-big").starter_text.replace("raise NotImplementedError", "pass"))
+    (moved / PIECE).write_text(
+        find_exercise("too-big").starter_text.replace("raise NotImplementedError", "pass")
+    )
     with pytest.raises(pytest.fail.Exception, match="It answers") as failed:
         runpy.run_path(str(moved / TESTS))["test_answers"]()
     assert Path(str(failed.value).partition("kvlab check ")[2].split()[0]).is_file()
@@ -163,7 +165,7 @@ def test_update_remembers_the_file_that_the_tests_of_an_earlier_version_name(tmp
 def test_feedback_offers_only_what_the_project_has(
     project: str, text: str, has_hints: bool, is_on_the_site: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(batch, "check_piece", lambda of, piece, **_: unchecked(of, piece, 1))
+    monkeypatch.setattr(batch, "check_piece", lambda of, piece, _: of.empty_verdict(piece, 1))
     put("quick.toml", text)
     put("class/Nora Vale/mine.py", RIGHT)
     put("class/Omar Tarn/essay.pdf", "")
@@ -172,7 +174,7 @@ def test_feedback_offers_only_what_the_project_has(
     assert f"kvlab check {project}" in feedback
     assert ("kvlab hint" in feedback, "site" in feedback) == (has_hints, is_on_the_site)
     assert ("kvlab hint" in said(kvlab(f"solution {project}"))) == has_hints
-    assert f"such as {exercise(project).piece}" in Path("out/feedback/Omar Tarn.txt").read_text()
+    assert f"such as {find_exercise(project).piece}" in Path("out/feedback/Omar Tarn.txt").read_text()
 
 
 @pytest.mark.parametrize(
@@ -214,9 +216,9 @@ def checked(monkeypatch: pytest.MonkeyPatch):
     """Return a function that says which file `kvlab check` takes with these words, and for which checks."""
     asked = []
 
-    def check_piece(of, piece, **_):
+    def check_piece(of, piece, _options, **_):
         asked.append((piece.name, of.check_names[0]))
-        return unchecked(of, piece, 1)
+        return of.empty_verdict(piece, 1)
 
     def run(words: str = "") -> tuple[str, str]:
         done = kvlab(f"check {words}")
@@ -261,7 +263,7 @@ def test_folder_that_you_are_in_says_what_to_check(folder, piece, checked, monke
     begin()
     put("chapters/01_hashmap/store.py", "saved = 'last'")
     for key in (3, "too-big"):
-        workspace.find().add(exercise(key))
+        workspace.find().add(find_exercise(key))
     monkeypatch.chdir(folder)
     assert checked()[0] == piece
 

@@ -10,8 +10,8 @@ import pytest
 from msgspec.structs import replace
 
 from kvlab.course import workspace
-from kvlab.course.exercise_interface import mydb, unchecked
 from kvlab.course.mydb.solutions import solution_text
+from kvlab.course.mydb.step import mydb
 from kvlab.course.pieces import loader
 from kvlab.course.progress import starting_file
 from kvlab.course.runner import child_process, watcher
@@ -56,8 +56,8 @@ def test_each_save_is_checked_once_by_a_process_that_began_before_it(mine, monke
 
 @pytest.mark.processes
 def test_file_that_is_saved_during_its_check_has_no_verdict_and_is_due_again(mine, monkeypatch):
-    def while_it_is_saved(chapter, piece, **options):
-        verdict = child_process.check_piece(chapter, piece, **options)
+    def while_it_is_saved(chapter, piece, options, **more):
+        verdict = child_process.check_piece(chapter, piece, options, **more)
         piece.write_text("def (\n")
         return verdict
 
@@ -87,7 +87,7 @@ def test_own_milestones_stay_reached_if_you_save_during_the_fuzzer(mine):
     with PieceWatcher(mine, of) as watching:
         watching.piece.write_text(solution_text(4))
         assert watching.check(report=break_it) is None
-        assert watching.check().has_regressed
+        assert watching.check().progress.has_regressed
     assert (of.key, "build") not in mine.noted()
 
 
@@ -107,20 +107,20 @@ def test_comment_ends_a_single_run_because_it_may_be_endless(mine, monkeypatch):
 def test_comment_lets_only_a_reusable_random_run_shrink(violation, is_random, is_ended, mine, monkeypatch):
     failure = Failure(counterexample=Mock(Counterexample, violation=violation, is_random=is_random))
     failed = Check("works", "", CheckOutcome.FAILED, failure=failure)
-    status = CheckStatus(verdict=replace(unchecked(mydb(1), mine.folder, 1), checks=(failed,)))
+    status = CheckStatus(verdict=replace(mydb(1).empty_verdict(mine.folder, 1), checks=(failed,)))
     assert is_ended_by_a_save(mine, monkeypatch, "# Ask Ben\n", status) == is_ended
 
 
 def is_ended_by_a_save(mine, monkeypatch, added, status):
     """None removes the file."""
 
-    def while_it_is_saved(chapter, piece, report, **_):
+    def while_it_is_saved(chapter, piece, _options, report, **_):
         text = piece.read_text()
         piece.unlink()
         if added:
             piece.write_text(added + text)
         report(status)
-        return unchecked(chapter, piece, 1)
+        return chapter.empty_verdict(piece, 1)
 
     starting_file.begin(mine, mydb(1))
     process, shown = Mock(), []

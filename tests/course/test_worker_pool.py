@@ -8,8 +8,10 @@ from pathlib import Path
 
 import pytest
 
-from kvlab.course.exercise_interface import exercise, mydb
+from kvlab.course.catalog import find_exercise
+from kvlab.course.mydb.step import mydb
 from kvlab.course.runner.child_process import GraderProcess, check_piece
+from kvlab.course.runner.job import CheckOptions
 from tests.course.verdicts import EACH_CHECK, timeless
 from tests.helpers.seeds import sample
 from tests.mydb.edits import edited
@@ -21,23 +23,23 @@ PUT = "self.store[key] = value"
 
 
 def the_same_with_any_cores(of, piece, **options):
-    alone = timeless(check_piece(of, piece, **options))
-    assert timeless(check_piece(of, piece, cores=3, **options)) == alone
+    alone = timeless(check_piece(of, piece, CheckOptions(**options)))
+    assert timeless(check_piece(of, piece, CheckOptions(cores=3, **options))) == alone
     return alone
 
 
 @pytest.mark.sweep
 @pytest.mark.parametrize(("step", "edits"), sample(EACH_CHECK, one_in=19))
 def test_wrong_file_gets_the_same_report(step, edits, tmp_path):
-    assert not the_same_with_any_cores(mydb(step), edited(step, edits, tmp_path), whole=False).passed
+    assert not the_same_with_any_cores(mydb(step), edited(step, edits, tmp_path), run_all=False).passed
 
 
 def test_all_checks_go_on_after_a_failure_and_only_the_first_is_traced(tmp_path):
-    verdict = the_same_with_any_cores(mydb(1), mydb(1).project.starter_file, whole=True)
+    verdict = the_same_with_any_cores(mydb(1), mydb(1).starter_file, run_all=True)
     assert len(verdict.failures) == len(verdict.checks)
     (piece := tmp_path / "alone.py").write_text(ALONE)
-    of = exercise("too-big")
-    first, *others = the_same_with_any_cores(of, piece, only=of.project.check_names[:4]).failures
+    of = find_exercise("too-big")
+    first, *others = the_same_with_any_cores(of, piece, only=of.check_names[:4]).failures
     assert first.failure.counterexample.calls
     assert {check.failure.counterexample.calls for check in others} == {()}
 
@@ -51,13 +53,13 @@ def test_all_checks_go_on_after_a_failure_and_only_the_first_is_traced(tmp_path)
 )
 def test_what_ends_a_worker_is_reported_as_without_workers(line, problem, tmp_path):
     (piece := tmp_path / "alone.py").write_text(ALONE.replace(PUT, line))
-    assert problem in the_same_with_any_cores(exercise("too-big"), piece, whole=False).problem.got
+    assert problem in the_same_with_any_cores(find_exercise("too-big"), piece, run_all=False).problem.got
 
 
 def test_grader_does_the_parts_of_workers_that_are_gone(tmp_path):
     ends_each_worker = "import posix, kvlab\nif posix.getpid() != posix.getpgrp():\n    posix._exit(9)"
     piece = edited(1, {"import kvlab": ends_each_worker}, tmp_path)
-    assert check_piece(mydb(1), piece, whole=False, cores=2).passed
+    assert check_piece(mydb(1), piece, CheckOptions(run_all=False, cores=2)).passed
 
 
 @pytest.mark.skipif(not hasattr(os, "pidfd_open"), reason="it looks at Linux's list of processes")
@@ -70,7 +72,9 @@ def test_killed_grader_leaves_no_worker(tmp_path):
             workers.extend(map(os.pidfd_open, children_of(process.pid)))
             process.kill()
 
-    verdict = check_piece(exercise("too-big"), piece, cores=2, process=process, report=kill_when_they_work)
+    verdict = check_piece(
+        find_exercise("too-big"), piece, CheckOptions(cores=2), process=process, report=kill_when_they_work
+    )
     assert (len(workers), verdict.is_grade) == (2, False)
     for worker in workers:
         assert select.select([worker], [], [], 60)[0], "a worker still runs"
@@ -88,7 +92,7 @@ def test_closed_terminal_ends_the_grader(ending, tmp_path):
 
     before = signal.signal(ending, signal.SIG_DFL)  # the tests may run under nohup
     with pytest.raises(SystemExit, match=str(128 + ending)):
-        check_piece(exercise("too-big"), piece, process=process, report=hang_up)
+        check_piece(find_exercise("too-big"), piece, process=process, report=hang_up)
     assert signal.signal(ending, before) == signal.SIG_DFL
     with pytest.raises(ProcessLookupError):
         os.kill(process.pid, 0)

@@ -10,5 +10,6 @@ EACH_CHECK = [pytest.param(step, files[0], id=f"{step}-{check}") for (step, chec
 
 def timeless(verdict):
     checks = tuple(replace(check, seconds=0) for check in verdict.checks)
-    optional = verdict.optional and replace(verdict.optional, seconds=0)
-    return replace(verdict, seconds=0, checks=checks, optional=optional)
+    if optional := verdict.progress.optional:
+        verdict = replace(verdict, progress=replace(verdict.progress, optional=replace(optional, seconds=0)))
+    return replace(verdict, seconds=0, checks=checks)

@@ -9,7 +9,8 @@ from click.testing import CliRunner
 
 import kvlab
 from kvlab.cli import main
-from kvlab.course.projects.project import OURS, find
+from kvlab.course.projects.project import find
+from kvlab.course.projects.registry import PROJECTS
 from kvlab.design.class_checks import DECLARED
 from kvlab.design.examples import EXAMPLES, example
 from kvlab.design.loader import declared
@@ -53,7 +54,7 @@ def test_new_writes_a_node_that_runs(name):
         assert cluster.get("cart", via="n3").value == "milk"
 
 
-@pytest.mark.parametrize("name", OURS)
+@pytest.mark.parametrize("name", PROJECTS)
 def test_new_writes_a_project_for_a_teacher(name):
     done = CliRunner().invoke(main, ["new", "huge.toml", "--from", name])
     assert "`kvlab reset huge.toml" in " ".join(done.output.split())

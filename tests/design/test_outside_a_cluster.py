@@ -10,7 +10,8 @@ from types import SimpleNamespace
 import pytest
 
 import kvlab
-from kvlab.design.examples import AFTER_CHAPTER, example
+from kvlab.course.mydb.registry import SOLUTION_NAMES
+from kvlab.design.examples import example
 
 STARTER = example("chapter_0").read_text(encoding="utf-8")
 
@@ -92,7 +93,7 @@ def test_node_that_was_made_by_hand_still_runs_methods_that_need_no_cluster():
 
 @pytest.mark.parametrize("chapter", range(1, 10))
 def test_python_on_a_new_starter_says_what_to_type(save, python, chapter):
-    text = example(AFTER_CHAPTER[chapter - 1]).read_text(encoding="utf-8")
+    text = example(SOLUTION_NAMES[chapter - 1]).read_text(encoding="utf-8")
     assert python(save(f"mydb/mydb-{chapter}/mydb_{chapter}.py", text)) == (
         f"mydb_{chapter}.py only defines a class. To run it on a cluster, type:\n"
         f"    kvlab watch mydb-{chapter}\n"

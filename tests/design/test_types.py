@@ -7,8 +7,7 @@ from pathlib import Path
 import pytest
 
 from kvlab.course.engine.run_checks import run_checks
-from kvlab.course.mydb.task import task
-from kvlab.course.projects.project import CheckKind
+from kvlab.course.mydb.step import mydb
 from kvlab.design.examples import example
 
 CHAPTER_6 = Path(__file__).parent / "right" / "typed_chapter_6.py"
@@ -41,6 +40,6 @@ def test_typed_designs_have_only_their_marked_errors_in_strict_mode(mypy):
 @pytest.mark.long
 def test_typed_chapter_6_passes_its_checks():
     """The fuzzer's check is left out, because it takes seconds."""
-    names = [check.name for check in task(6).checks if check.trial is not CheckKind.RANDOM]
-    checks = run_checks(task(6), CHAPTER_6, only=names)
+    names = [check.name for check in mydb(6).checks if check.trial != "random"]
+    checks = run_checks(mydb(6), CHAPTER_6, only=names)
     assert [check.name for check in checks if check.passed] == names

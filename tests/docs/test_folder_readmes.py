@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from kvlab.cli import main
-from kvlab.course.exercise_interface import exercise
+from kvlab.course.catalog import find_exercise
 from kvlab.web.publish.folder_readmes import READMES
 
 ROOT = Path(__file__).parents[2]
@@ -37,7 +37,7 @@ def test_each_command_is_accepted(name):
     for typed in commands:
         word, key, *options = shlex.split(typed)
         main.get_command(None, word).make_context(word, [key, *options])
-        assert str(exercise(key).key) == key
+        assert str(find_exercise(key).key) == key
 
 
 def test_a_chapter_leads_to_its_own_files_with_the_database_before_the_piece():

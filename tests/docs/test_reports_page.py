@@ -5,10 +5,10 @@ from pathlib import Path
 
 import pytest
 
-from kvlab.course.exercise_interface import mydb
-from kvlab.course.mydb.task import task
-from kvlab.course.runner.project_checker import Grading
-from kvlab.course.verdict_text import verdict_lines
+from kvlab.course.mydb.step import mydb
+from kvlab.course.runner.job import CheckOptions
+from kvlab.course.runner.project_checker import DesignChecker
+from kvlab.course.verdict_text import Layout, verdict_lines
 from tests.mydb.edits import edited
 
 pytestmark = pytest.mark.long
@@ -27,10 +27,12 @@ SLIPS = {
 @pytest.mark.parametrize("name", SLIPS)
 def test_the_example_is_a_real_report(name, tmp_path, golden):
     chapter, edits, faulty = SLIPS[name]
-    piece, earlier = edited(chapter, edits, tmp_path), task(chapter).starter_text
-    verdict = Grading(mydb(chapter), piece, whole=False, fenced=False, earlier=earlier).verdict()
+    piece, earlier = edited(chapter, edits, tmp_path), mydb(chapter).starter_text
+    verdict = DesignChecker(
+        mydb(chapter), piece, CheckOptions(run_all=False, restricted=False, previous_text=earlier)
+    ).verdict()
     command, page = f"kvlab check mydb-{chapter}", ROOT / name
-    report = "\n".join(line for line, _ in verdict_lines(verdict, command, columns=80))
+    report = "\n".join(line for line, _ in verdict_lines(verdict, command, Layout(columns=80)))
     golden(page, report, part=rf"(?s)(?<=\$ {command}\n).*?(?=\n+Step through)")
     (number,) = re.findall(rf"(?m)^ +(\d+)  {re.escape(faulty)}", report)
     assert f"line {number}" in page.read_text(encoding="utf-8").partition(f"$ {command}")[0]

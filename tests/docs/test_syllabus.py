@@ -12,7 +12,8 @@ from click.testing import CliRunner
 
 from kvlab import __version__
 from kvlab.cli import main
-from kvlab.course.exercise_interface import exercise, mydb, our_cases, our_projects
+from kvlab.course.catalog import find_exercise, our_cases, our_projects
+from kvlab.course.mydb.step import mydb
 from kvlab.course.pieces.loader import Chapter, chapters
 from tests.helpers.fake_grading import packed
 from tests.helpers.fake_grading import rows as rows_in
@@ -56,7 +57,7 @@ def times(chapter: Chapter) -> tuple[float, float, float]:
 def build_hours(chapter: Chapter) -> float:
     if chapter.optional:
         return halves(chapter.lines / LINES_AN_HOUR)
-    task = mydb(chapter.number).project
+    task = mydb(chapter.number)
     ours = task.solution_file.read_text(encoding="utf-8")
     return halves(len({*ours.splitlines()} - {*task.starter_text.splitlines()}) / OWN_LINES_AN_HOUR)
 
@@ -147,7 +148,10 @@ def test_assignment_leads_to_the_points_in_its_column(tmp_path, monkeypatch):
     text = section("An assignment")
     handout = said(r"(?m)^> (.+)", text)
     name, most = said(r'name the assignment "(.+?)"', text), said(r"give it (\d+) points", text)
-    of, file = exercise(said(r"exercises\.md\?chapter=([\w-]+)", handout)), said(r"hand in `(.+?)`", handout)
+    of, file = (
+        find_exercise(said(r"exercises\.md\?chapter=([\w-]+)", handout)),
+        said(r"hand in `(.+?)`", handout),
+    )
     chapter = chapters()[int(said(r"game\.md\?level=(\d+)", handout))]
     assert handout.startswith(f"**{name}. ")
     assert (name, of) == (f"Chapter {chapter.number}: {chapter.title}", mydb(chapter.number))
@@ -156,7 +160,7 @@ def test_assignment_leads_to_the_points_in_its_column(tmp_path, monkeypatch):
 
     _, command, submissions, gradebook, *options = shlex.split(said(r"(?m)^    (kvlab .+)", text))
     monkeypatch.chdir(tmp_path)
-    right = of.project.solution_file.read_text(encoding="utf-8")
+    right = of.solution_file.read_text(encoding="utf-8")
     uploads = {
         f"leeann_101_9001_{file}": right,
         "roeben_102_9002_kv.zip": packed({"kv/kvlab.txt": "", f"kv/{of.place}/{file}": right}),

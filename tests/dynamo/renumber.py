@@ -8,7 +8,7 @@ import click
 
 from kvlab.course.mydb.solutions import SOURCE
 
-MARGIN = re.compile(r"^(?P<first>[\d.]+)(-(?P<last>[\d.]+))? *(?=\|)", re.MULTILINE)
+MARGIN = re.compile(r"^(?P<first>[\d.]+)(-(?P<last>[\d.]*))? *(?=\|)", re.MULTILINE)
 
 
 def renumbered(source: str, chapter: int, new: int) -> str:
@@ -20,6 +20,8 @@ def renumbered(source: str, chapter: int, new: int) -> str:
         return f"{step}.{int(milestone) + 1}" if is_moved else place
 
     def margin(found: re.Match[str]) -> str:
+        if found["last"] == "":
+            return f"{moved(found['first'], new)}-".ljust(len(found[0]))
         first, last = found["first"], found["last"] or found["first"]
         first, last = moved(first, new), moved(last, new - 1)
         return (first if first == last else f"{first}-{last}").ljust(len(found[0]))
@@ -31,7 +33,7 @@ def renumbered(source: str, chapter: int, new: int) -> str:
 @click.argument("place")
 def main(place: str) -> None:
     """Renumber the margins, so PLACE is free: 5.3 is a new third milestone of chapter 5."""
-    found = re.fullmatch(r"([1-9]|10)\.([2-9]|[1-9]\d)", place)
+    found = re.fullmatch(r"([1-9]\d?)\.([2-9]|[1-9]\d)", place)
     if not found:
         raise click.BadParameter("write a chapter and a milestone after its first, such as 5.3.")
     old = SOURCE.read_text(encoding="utf-8")

@@ -7,8 +7,9 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli import main
+from kvlab.course.mydb.registry import SOLUTION_NAMES
 from kvlab.course.mydb.solutions import solution_text
-from kvlab.design.examples import AFTER_CHAPTER, DAYS, STEPS, example
+from kvlab.design.examples import DAYS, STEPS, example
 from kvlab.design.loader import WARNINGS, declared
 from kvlab.fuzz.search import hurried, search
 from tests.dynamo.lesson_scenarios import failure_of
@@ -31,7 +32,7 @@ def test_page_has_at_most_230_lines_and_imports_only_kvlab_itself():
     assert re.findall(r"^(?:from|import) (kvlab\S*)", PAGE, re.MULTILINE) == ["kvlab"]
 
 
-@pytest.mark.parametrize("name", AFTER_CHAPTER)
+@pytest.mark.parametrize("name", SOLUTION_NAMES)
 def test_step_fits_80_columns_and_gets_no_warning(name):
     assert max(map(len, example(name).read_text(encoding="utf-8").splitlines())) <= 80
     declared(example(name))

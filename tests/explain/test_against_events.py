@@ -8,10 +8,12 @@ import pytest
 from msgspec.structs import replace
 
 import kvlab
-from kvlab.course.exercise_interface import our_cases
+from kvlab.course.catalog import our_cases
+from kvlab.course.mydb.registry import SOLUTION_NAMES
 from kvlab.course.projects import budget_checks
-from kvlab.course.projects.project import CheckSpec, find
-from kvlab.design.examples import AFTER_CHAPTER, STEPS
+from kvlab.course.projects.project import find
+from kvlab.course.projects.project_file import ProjectCheck
+from kvlab.design.examples import STEPS
 from kvlab.explain.pipeline import counterexample_of
 from kvlab.script.run import config_of
 from kvlab.script.validate import validated
@@ -35,7 +37,7 @@ FAILING |= {ROOT / "docs" / "designs" / f"{path.stem}.py": path for path in TEST
 SOLUTIONS = [(project, name, check) for project, name, check, _ in WRONG]
 SOLUTIONS += [(find(project), name, check) for name, (project, check) in SUBTLE.items()]
 SOLUTIONS += [(BIG, "burns_time", "answers")]
-STARTERS = {of.project.starter_file: of.project for of in our_cases().values()}
+STARTERS = {of.starter_file: of for of in our_cases().values()}
 NO_EXPLANATION = {
     ("burns_time", "answers"): "an endless loop isn't replayed",
     ("other_object", "survives_a_cut"): "one node changes another, so no line of that one is to blame",
@@ -47,7 +49,7 @@ NO_EXPLANATION = {
 }
 RIGHT = ["docs/designs/abd.py", "docs/designs/chain.py", "bench/one_ballot.py"]
 RIGHT += ["tests/design/asyncio_programs.py"]
-RIGHT += [f"docs/designs/{name}.py" for name in {*STEPS, *AFTER_CHAPTER}]
+RIGHT += [f"docs/designs/{name}.py" for name in {*STEPS, *SOLUTION_NAMES}]
 """The right designs that aren't in a folder called right."""
 
 
@@ -125,7 +127,7 @@ def test_every_sentence_about_a_solution_with_one_mistake_is_true(mistake, tmp_p
 @pytest.mark.parametrize("mistake", INTERRUPTED, ids=lambda of: f"{of[1]}-{of[4].name}")
 def test_every_sentence_about_an_interrupted_solution_is_true(mistake, tmp_path):
     project, name, old, new, trial = mistake
-    alone = replace(project, checks=(CheckSpec("alone", "", trial),))
+    alone = replace(project, checks=(ProjectCheck("alone", "", trial=trial),))
     assert_true(alone, changed(tmp_path, name, old, new), name, "alone")
 
 

@@ -7,10 +7,11 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli import main
-from kvlab.course.exercise_interface import exercise
-from kvlab.course.runner.project_checker import Grading
+from kvlab.course.catalog import find_exercise
+from kvlab.course.runner.job import CheckOptions
+from kvlab.course.runner.project_checker import DesignChecker
 from kvlab.course.verdict import CheckOutcome
-from kvlab.course.verdict_text import verdict_lines
+from kvlab.course.verdict_text import Layout, verdict_lines
 from kvlab.explain import no_steps
 from kvlab.explain.no_steps import ANOTHER_WAY, LOST_TRACK, SHARED, TOO_COSTLY, NoSteps
 from kvlab.explain.pipeline import counterexample_of
@@ -201,9 +202,13 @@ def test_fuzz_reports_and_saves_the_failure(trouble, design, monkeypatch):
 @pytest.mark.parametrize("check", ["shares", "serves_many_at_once"], ids=["scripted", "random"])
 def test_check_and_grade_report_the_failure(trouble, design, check):
     alone = COPIES.replace("await self.majority(self.keep, key, value)", "self.store[key] = value")
-    verdict = Grading(exercise("too-big"), design(alone), only=[check], whole=False).verdict()
+    verdict = DesignChecker(
+        find_exercise("too-big"), design(alone), CheckOptions(only=[check], run_all=False)
+    ).verdict()
     assert (verdict.is_grade, verdict.checks[0].outcome) == (True, CheckOutcome.FAILED)
-    assert trouble in words(line for line, _ in verdict_lines(verdict, "kvlab check too-big", columns=80))
+    assert trouble in words(
+        line for line, _ in verdict_lines(verdict, "kvlab check too-big", Layout(columns=80))
+    )
     assert trouble in words(report(verdict))
 
 

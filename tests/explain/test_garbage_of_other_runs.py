@@ -5,7 +5,7 @@ import sys
 
 import kvlab
 from kvlab.course.engine.run_checks import run_checks
-from kvlab.course.mydb.task import task
+from kvlab.course.mydb.step import mydb
 from tests.projects.alone import ALONE
 
 
@@ -18,5 +18,5 @@ def test_collector_closes_no_dead_method_during_a_trace(tmp_path, monkeypatch):
 
     monkeypatch.setattr(kvlab.Node, "hash", note)
     (piece := tmp_path / "forgets.py").write_text(ALONE.replace("self.store[key] = value", "self.hash(key)"))
-    assert next(run_checks(task(1), piece)).failure.counterexample.calls
+    assert next(run_checks(mydb(1), piece)).failure.counterexample.calls
     assert (set(could_collect), gc.isenabled()) == ({False}, True)

@@ -6,7 +6,7 @@ import pytest
 
 from kvlab.course.engine.run_checks import run_checks
 from kvlab.course.mydb.solutions import solution_text
-from kvlab.course.mydb.task import task
+from kvlab.course.mydb.step import mydb
 from kvlab.design.disk.write_barrier import may_thaw
 from kvlab.design.loader import declared
 from kvlab.errors import UserError
@@ -86,7 +86,7 @@ def test_readers_database_keeps_its_released_runs_with_any_docstring(tmp_path, m
     monkeypatch.setattr("kvlab.fuzz.search.Adversary", adversary)
     code = solution_text(3).partition("\n")[2]
     (path := tmp_path / "mydb_3.py").write_text(f'"""{docstring}"""\n{code}WAIT = 7\n', encoding="utf-8")
-    (check,) = run_checks(task(3), path, only=["survives_the_fuzzer"])
+    (check,) = run_checks(mydb(3), path, only=["survives_the_fuzzer"])
     assert check.passed
     assert seen
     assert all(7000 in habits.timers_ms and 7000 in habits.long_waits_ms for habits in seen)

@@ -2,8 +2,8 @@
 
 from functools import cache
 
+from kvlab.course.catalog import find_exercise, our_cases
 from kvlab.course.chapters import chapters
-from kvlab.course.exercise_interface import exercise, our_cases
 from kvlab.game.defense.configuration import Configuration
 from kvlab.game.level import Cure, level_of
 from kvlab.game.move_history import Game
@@ -24,7 +24,7 @@ ANSWERS = {
 
 
 def exercise_of(name):
-    return exercise(name.removesuffix("b") if name in SECOND else str(name))
+    return find_exercise(name.removesuffix("b") if name in SECOND else str(name))
 
 
 @cache

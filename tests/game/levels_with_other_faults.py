@@ -4,7 +4,7 @@ from contextlib import closing
 
 from msgspec.structs import replace
 
-from kvlab.course.chapters import Break
+from kvlab.course.exercise_interface import Break
 from kvlab.game.controller import GameController
 from kvlab.game.level import Allowed, May
 from tests.game.builtin_levels import level

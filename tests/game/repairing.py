@@ -2,7 +2,7 @@
 
 import pytest
 
-from kvlab.course.exercise_interface import our_cases
+from kvlab.course.catalog import our_cases
 from kvlab.game.controller import GameController
 from kvlab.game.level import level_of
 from kvlab.game.own_code.case_controller import RepairController

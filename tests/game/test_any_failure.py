@@ -2,8 +2,8 @@
 
 import pytest
 
+from kvlab.course.catalog import find_exercise
 from kvlab.course.engine.run_checks import run_checks
-from kvlab.course.exercise_interface import exercise
 from kvlab.course.verdict import CheckOutcome
 from kvlab.design.examples import example
 from kvlab.design.loader import declared
@@ -96,18 +96,18 @@ def test_counterexample_of_the_fuzzer_ends_with_its_headline(design):
 
 @pytest.mark.long
 def test_check_that_crashes_plays_until_the_error_is_fixed(tmp_path):
-    of, file = exercise("mydb-1"), edited(1, {"store[key] = value": "store[key] = 1 / 0"}, tmp_path)
-    (check,) = run_checks(of.project, file, only=[of.project.bad_day])
+    of, file = find_exercise("mydb-1"), edited(1, {"store[key] = value": "store[key] = 1 / 0"}, tmp_path)
+    (check,) = run_checks(of, file, only=[of.bad_day])
     assert (check.outcome, check.has_a_run) == (CheckOutcome.RAISED, True)
     view = CheckController(of, file.read_text(encoding="utf-8"), check).view()
     assert (view.outcome, view.debugging.frame.line) == ("loss", check.failure.line)
     with pytest.raises(UserError, match="changed"):
-        CheckController(of, of.project.solution_file.read_text(encoding="utf-8"), check)
+        CheckController(of, of.solution_file.read_text(encoding="utf-8"), check)
 
 
 @pytest.mark.long
 def test_check_of_a_project_plays(design):
-    of, file = exercise("always-open"), design(READS_ALONE)
-    check = next(check for check in run_checks(of.project, file) if not check.passed)
+    of, file = find_exercise("always-open"), design(READS_ALONE)
+    check = next(check for check in run_checks(of, file) if not check.passed)
     *_, last = events_of(CheckController(of, file.read_text(encoding="utf-8"), check))
     assert (last.outcome, last.debugging.verdict) == ("loss", check.failure.counterexample.headline)

@@ -4,8 +4,8 @@ import re
 
 import pytest
 
+from kvlab.course.catalog import find_exercise
 from kvlab.course.engine.run_checks import run_checks
-from kvlab.course.exercise_interface import exercise
 from kvlab.debugger.menus import PAGE
 from kvlab.explain.text.client_names import OUR_NAMES
 from kvlab.game.own_code.check_playback import CheckController
@@ -311,8 +311,8 @@ def test_crash_opens_on_its_line(tmp_path):
     ids=["eviction", "measurement", "start", "marked method", "slow", "endless", "siblings", "traffic"],
 )
 def test_failed_check_opens_on_the_line_and_the_values_of_its_report(tmp_path, chapter, edits):
-    of, file = exercise(f"mydb-{chapter}"), edited(chapter, edits, tmp_path)
-    check = next(check for check in run_checks(of.project, file) if not check.passed)
+    of, file = find_exercise(f"mydb-{chapter}"), edited(chapter, edits, tmp_path)
+    check = next(check for check in run_checks(of, file) if not check.passed)
     found, text = check.failure.counterexample, file.read_text(encoding="utf-8")
     view = CheckController(of, text, check).view()
     assert (view.debugging.frame.line, view.debugging.verdict) == (found.first_line.number, found.headline)
@@ -323,8 +323,8 @@ def test_failed_check_opens_on_the_line_and_the_values_of_its_report(tmp_path, c
 
 @pytest.mark.long
 def test_clients_have_the_names_that_they_have_in_the_report(tmp_path):
-    of, file = exercise("mydb-5"), edited(5, {"N, R, W = 3, 2, 2": "N, R, W = 3, 1, 2"}, tmp_path)
-    check = next(check for check in run_checks(of.project, file) if not check.passed)
+    of, file = find_exercise("mydb-5"), edited(5, {"N, R, W = 3, 2, 2": "N, R, W = 3, 1, 2"}, tmp_path)
+    check = next(check for check in run_checks(of, file) if not check.passed)
     play = CheckController(of, file.read_text(encoding="utf-8"), check)
     seen = ""
     for _ in range(20):

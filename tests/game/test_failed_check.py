@@ -5,8 +5,8 @@ from itertools import groupby
 import pytest
 from msgspec.structs import replace
 
+from kvlab.course.catalog import our_cases
 from kvlab.course.engine.run_checks import run_checks
-from kvlab.course.exercise_interface import our_cases
 from kvlab.course.verdict import Check, CheckOutcome, Failure
 from kvlab.debugger.recorded_run import FOR_THE_DEBUGGER, run_of_scenario
 from kvlab.explain.pipeline import unexplained
@@ -50,7 +50,7 @@ def watched(game, lines, violation=None):
 
 
 def first_failure(game, seed=1):
-    return next(check for check in run_checks(game.of.project, game.piece, seed) if not check.passed)
+    return next(check for check in run_checks(game.of, game.piece, seed) if not check.passed)
 
 
 def test_real_check_ends_as_a_failure(table):

@@ -14,7 +14,6 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli import main
-from kvlab.course.exercise_interface import unchecked
 from kvlab.course.pieces import loader
 from kvlab.course.verdict import Failure, PieceVerdict
 from kvlab.grade import batch, one_submission
@@ -401,7 +400,7 @@ def test_autograder_gives_the_points_of_kvlab_grade(grade):
 def test_accident_of_the_machine_is_tried_again_and_never_saved(accidents, expected, grade, monkeypatch):
     left = ["killed"] * accidents
 
-    def check_piece(chapter, piece, **_):
+    def check_piece(chapter, piece, _):
         if not left:
             return checked(chapter, piece)
         return PieceVerdict(1, "", "", 1, (), Failure(got="ended"), accident=left.pop())
@@ -420,10 +419,10 @@ def test_saved_verdict_that_is_nested_too_deeply_is_graded_again(grade):
 
 def test_verdict_is_saved_under_the_exact_grader_and_checks(tmp_path, monkeypatch):
     other = msgspec.structs.replace(STORE, folder=tmp_path)
-    other.checks.write_bytes(STORE.checks.read_bytes())
+    other.checks_file.write_bytes(STORE.checks_file.read_bytes())
     before = batch.fingerprint(b"", STORE, batch.Limits())
     assert batch.fingerprint(b"", other, batch.Limits()) == before
-    other.checks.write_text("def check_more(): ...")
+    other.checks_file.write_text("def check_more(): ...")
     assert batch.fingerprint(b"", other, batch.Limits()) != before
     monkeypatch.setattr(batch, "exact_version", lambda: "the same number, other code")
     monkeypatch.setattr(batch, "grader_version", batch.grader_version.__wrapped__)  # without its cache
@@ -443,7 +442,7 @@ def test_python_that_is_older_than_the_site_gives_no_zero_for_newer_syntax(grade
 
 @pytest.mark.long
 def test_student_with_one_ungraded_chapter_of_two_is_in_no_file_to_import(grade, monkeypatch):
-    def check_piece(chapter, piece, **_):
+    def check_piece(chapter, piece, _):
         return msgspec.structs.replace(
             checked(chapter, piece), broken="a bug" * (b"bug" in piece.read_bytes())
         )
@@ -523,7 +522,7 @@ def test_correction_is_named_once_a_later_piece_earns_more(grade):
 
 
 def test_student_with_a_correction_is_not_said_to_have_no_points(grade, monkeypatch):
-    broken = unchecked(STORE, STORE.piece, 1, Failure(got="invalid syntax", file=STORE.piece))
+    broken = STORE.empty_verdict(STORE.piece, 1, Failure(got="invalid syntax", file=STORE.piece))
     monkeypatch.setattr(batch, "check_piece", lambda *_, **__: broken)
     correct("ann,1,9,A typo\nbo,1,9,On paper\n")
     done = grade({"ann/store.py": POOR}, "ann,1\nbo,2\n")

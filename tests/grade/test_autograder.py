@@ -111,8 +111,8 @@ def test_piece_that_uses_all_memory_hears_about_it_before_gradescope_ends_the_au
 ) -> None:
     limits = {}
 
-    def check_piece(chapter: loader.Chapter, piece: Path, **given: float) -> PieceVerdict:
-        limits.update(given)
+    def check_piece(chapter: loader.Chapter, piece: Path, options) -> PieceVerdict:
+        limits["memory_mb"] = options.memory_mb
         return PieceVerdict(1, "", str(piece), 1, ())
 
     monkeypatch.setattr(batch, "check_piece", check_piece)

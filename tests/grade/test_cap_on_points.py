@@ -9,8 +9,9 @@ from click.testing import CliRunner
 from msgspec.structs import replace
 
 from kvlab.cli import main
-from kvlab.course.exercise_interface import exercise, mydb, solution_file
-from kvlab.course.verdict import Check, CheckOutcome, Failure, MilestoneResult, PieceVerdict
+from kvlab.course.catalog import find_exercise
+from kvlab.course.mydb.step import mydb
+from kvlab.course.verdict import Check, CheckOutcome, Failure, MilestoneProgress, MilestoneResult
 from kvlab.course.verdict_text import about_cap
 from kvlab.grade import batch, one_submission
 from kvlab.web.publish import reference
@@ -32,7 +33,7 @@ def verdict(signs="+x++++++", key="mydb-5"):
         Check(str(at), f"Rule {at}.", OUTCOMES[sign], failure=Failure(got="no") if sign == "x" else None)
         for at, sign in enumerate(signs)
     )
-    return PieceVerdict(key, "Quorums", "mydb_5.py", 1, checks, idea=("1",), points=8)
+    return find_exercise(key).verdict_type(key, "Quorums", "mydb_5.py", 1, checks, idea=("1",), points=8)
 
 
 def in_one_line(text):
@@ -52,28 +53,28 @@ def runs(grade, monkeypatch):
 
 @pytest.mark.parametrize(("key", "most"), [("mydb-5", "3 of 8"), ("too-big", "5 of 11")])
 def test_task_names_the_cap_and_its_checks(key, most):
-    of = exercise(key)
-    assert f"at most {most} points, {UNLESS}" in of.letter
-    assert [f"* {check.rule}" in of.letter for check in of.project.checks] == [
-        check.main for check in of.project.checks
+    of = find_exercise(key)
+    assert f"at most {most} points, {UNLESS}" in of.task_markdown()
+    assert [f"* {check.rule}" in of.task_markdown() for check in of.checks] == [
+        check.main for check in of.checks
     ]
 
 
 def test_case_names_the_cap_but_no_rule_that_gives_its_attack_away():
-    case = exercise("zombie")
-    assert f"at most 2 of 5 points, {UNLESS}" in case.letter
-    assert case.project.checks[1].rule not in case.letter
+    case = find_exercise("zombie")
+    assert f"at most 2 of 5 points, {UNLESS}" in case.task_markdown()
+    assert case.checks[1].rule not in case.task_markdown()
 
 
 def test_task_without_a_main_check_names_no_cap():
-    of = exercise("too-big")
-    plain = replace(of.project, checks=tuple(replace(check, main=False) for check in of.project.checks))
-    assert UNLESS not in replace(of, project=plain).letter
+    of = find_exercise("too-big")
+    plain = replace(of, checks=tuple(replace(check, main=False) for check in of.checks))
+    assert UNLESS not in plain.task_markdown()
 
 
 @pytest.mark.long
 def test_site_names_the_cap_in_the_task_and_in_each_milestone_of_a_main_check():
-    page = task_for_page(mydb(5).project)
+    page = task_for_page(mydb(5))
     assert AT_MOST in page["task"]
     for milestone in page["milestones"]:
         assert (AT_MOST in milestone["html"]) == (milestone["check"] in mydb(5).idea)
@@ -105,13 +106,18 @@ def test_verdict_names_the_cap_if_it_can_cost_points(found, words):
 @pytest.mark.parametrize("is_begun", [True, False])
 def test_milestone_that_you_have_not_begun_brings_no_warning(is_begun):
     current = MilestoneResult(name="one", rule="Rule 1.", check="1", outcome=CheckOutcome.FAILED)
-    assert bool(about_cap(replace(verdict("+x------"), milestones=(current,), is_begun=is_begun))) is is_begun
+    assert (
+        bool(
+            about_cap(replace(verdict("+x------"), progress=MilestoneProgress((current,), is_begun=is_begun)))
+        )
+        is is_begun
+    )
 
 
 @pytest.mark.processes
 def test_check_that_stops_at_a_main_check_names_the_cap(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    wrong = solution_file(mydb(5)).read_text(encoding="utf-8").replace("max(answers", "min(answers")
+    wrong = mydb(5).solution_file.read_text(encoding="utf-8").replace("max(answers", "min(answers")
     (tmp_path / "mine.py").write_text(wrong, encoding="utf-8")
     done = CliRunner().invoke(main, ["check", "mydb-5", "--piece", "mine.py"])
     assert in_one_line(done.output).count(AT_MOST) == 1

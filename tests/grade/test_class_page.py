@@ -11,10 +11,20 @@ from click.testing import CliRunner
 from msgspec.structs import replace
 
 from kvlab.cli import main
-from kvlab.course.exercise_interface import exercise, mydb, our_mydb
+from kvlab.course.catalog import find_exercise, our_mydb
+from kvlab.course.mydb.step import mydb
 from kvlab.course.mydb.task import EARLIER
 from kvlab.course.pieces import loader
-from kvlab.course.verdict import Check, CheckOutcome, Failure, MilestoneResult, PieceVerdict
+from kvlab.course.verdict import (
+    Check,
+    CheckOutcome,
+    Failure,
+    MilestoneProgress,
+    MilestoneResult,
+    MydbVerdict,
+    PieceVerdict,
+    ProjectVerdict,
+)
 from kvlab.explain.counterexample import Counterexample
 from kvlab.explain.violation import Crash
 from kvlab.grade.batch import Graded
@@ -97,11 +107,11 @@ def test_page_has_only_examples_that_fit_on_a_screen_and_the_usual_misunderstand
 
 def failing(of, name: str, outcome=CheckOutcome.FAILED, about: str = "", text: bytes = b"x = 1") -> Graded:
     """Return a student that fails this check of mydb. `about` is the rule of an earlier check."""
-    rule = next(check.rule for check in of.project.checks if check.name == name)
+    rule = next(check.rule for check in of.checks if check.name == name)
     found = Counterexample(violation=Crash(error=""), headline="Oh no.", file="", check=about or rule)
     checks = (Check(name, rule, outcome, failure=Failure(counterexample=found)),)
     mine = Submission(Student("Ann"), {of.key: {text: of.piece}})
-    return Graded(mine, {of.key: PieceVerdict(of.key, "", "", 1, checks)})
+    return Graded(mine, {of.key: of.verdict_type(of.key, "", "", 1, checks)})
 
 
 @pytest.fixture
@@ -120,10 +130,10 @@ def asked(monkeypatch) -> list:
 @pytest.mark.long
 @pytest.mark.parametrize("of", our_mydb().values(), ids=our_mydb())
 def test_question_is_about_the_check_that_has_failed_or_the_page_says_that_none_is(of, asked, tmp_path):
-    cases = [(of.project.chapter, name, failing(of, name)) for name in of.check_names]
+    cases = [(of.chapter, name, failing(of, name)) for name in of.check_names]
     cases += [
         (number, check.check, failing(of, EARLIER, about=f"{check.rule} (In a check of chapter {number}.)"))
-        for number, check in of.project.earlier
+        for number, check in of.earlier
     ]
     for number, name, student in cases:
         asked.clear()
@@ -201,7 +211,7 @@ def design(passes: int, figure: float | None) -> Graded:
     failed = Check("check_b", "B.", CheckOutcome.FAILED, failure=failure)
     checks = (*[Check("check_a", "A.", CheckOutcome.PASSED)] * passes, *[failed] * (2 - passes))
     measured = {} if figure is None else dict.fromkeys(FIGURES, figure) | {"hop_ms": 7}
-    verdict = PieceVerdict("too-big", "", "", 1, checks, idea=("check_b",), points=2, measured=measured)
+    verdict = ProjectVerdict("too-big", "", "", 1, checks, idea=("check_b",), points=2, measured=measured)
     return Graded(Submission(Student("Ann")), {"too-big": verdict})
 
 
@@ -218,7 +228,7 @@ def design(passes: int, figure: float | None) -> Graded:
     ],
 )
 def test_designs_stand_in_the_order_of_their_points_and_figures(designs, rows, unmeasured, tmp_path) -> None:
-    write_class_page(tmp_path / "class.html", [understood(exercise("too-big"), designs)])
+    write_class_page(tmp_path / "class.html", [understood(find_exercise("too-big"), designs)])
     page = (tmp_path / "class.html").read_text(encoding="utf-8")
     found = re.findall(r'<tr><td>(.+)<td>(.+)<td>(.+)\n<td style="--part: (.+)">', page)
     assert [" ".join(row) for row in found] == rows
@@ -235,11 +245,16 @@ def test_page_counts_each_file_at_its_first_failed_milestone(tmp_path):
             MilestoneResult(
                 one.name, one.check, one.rule, CheckOutcome("failed" if at in failed else "passed")
             )
-            for at, one in enumerate(of.project.milestones, start=1)
+            for at, one in enumerate(of.milestones, start=1)
         )
         mine = Submission(Student("Ann"), {of.key: {b"x = 1": of.piece}})
         return Graded(
-            mine, {of.key: PieceVerdict(of.key, "", "", 1, (), milestones=results if failed else ())}
+            mine,
+            {
+                of.key: MydbVerdict(
+                    of.key, "", "", 1, (), progress=MilestoneProgress(results if failed else ())
+                )
+            },
         )
 
     page = page_of(of, [student(13, 14), student(2, 13), student(13), student()], tmp_path)

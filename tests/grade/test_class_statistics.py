@@ -6,7 +6,6 @@ from pathlib import Path
 
 import pytest
 
-from kvlab.course.exercise_interface import unchecked
 from kvlab.course.pieces import loader
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
 from kvlab.grade import batch
@@ -15,10 +14,10 @@ from tests.helpers.fake_grading import OUT, grade, said
 __all__ = ["grade"]  # a fixture
 
 
-def checked(chapter: loader.Chapter, piece: Path, **_: object) -> PieceVerdict:
+def checked(chapter: loader.Chapter, piece: Path, *_: object) -> PieceVerdict:
     """Stand in for two checks: the piece says what became of each."""
     if (text := piece.read_text()) == "broken":
-        return unchecked(chapter, piece, 1, Failure(got="SyntaxError"))
+        return chapter.empty_verdict(piece, 1, Failure(got="SyntaxError"))
     checks = (
         Check(f"check_{at}", f"Rule {at}.", CheckOutcome(one)) for at, one in enumerate(text.split(","))
     )

@@ -14,7 +14,7 @@ from click.testing import CliRunner
 from msgspec.structs import replace
 
 from kvlab.cli import main
-from kvlab.course.mydb.task import task
+from kvlab.course.mydb.step import mydb
 from kvlab.course.pieces import loader
 from kvlab.errors import KvlabError
 from kvlab.grade.exams import generate
@@ -43,8 +43,8 @@ def test_other_numbers_give_other_answers(number: int) -> None:
 def test_questions_name_checks_of_the_piece_and_of_the_readers_database(number):
     every = generate.templates(CHAPTERS[number].file("exam.toml"))
     named = {name for asked in every for name in asked.checks}
-    of_piece = set(re.findall(r"def (check_\w+)", CHAPTERS[number].checks.read_text()))
-    of_database = set(task(number).check_names) if number < 10 else set()
+    of_piece = set(re.findall(r"def (check_\w+)", CHAPTERS[number].checks_file.read_text()))
+    of_database = set(mydb(number).check_names) if number < 10 else set()
     assert named <= of_piece | of_database
     assert named & of_database or number == 10
 
@@ -98,7 +98,7 @@ def test_gossip_question_has_the_same_choices_and_answer_for_the_readers_databas
     """Our stage also has suspects, and skips the time of a pause. The reader's database does neither."""
     asked = generate.paper_templates(CHAPTERS[7])[place]
     on_mydb = replace(
-        asked, run=asked.run.replace("7 nodes=5 n=3 r=2 w=2", f"{task(7).solution_file} nodes=5")
+        asked, run=asked.run.replace("7 nodes=5 n=3 r=2 w=2", f"{mydb(7).solution_file} nodes=5")
     )
     assert on_mydb.run != asked.run
     for case in asked.cases:

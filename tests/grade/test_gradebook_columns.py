@@ -2,14 +2,15 @@
 
 import pytest
 
-from kvlab.course.exercise_interface import exercise, exercises, mydb
+from kvlab.course.catalog import exercises, find_exercise
+from kvlab.course.mydb.step import mydb
 from kvlab.grade.output.assignment_names import is_named_after
 from tests.helpers.fake_grading import OUT, grade, rows, said
 
 __all__ = ["grade"]  # a fixture
 
 DESIGN = {"Ann Lee/mydb_3.py": "import kvlab\nclass Db(kvlab.Node): ...\n#3"}
-BOTH_WAYS = {**DESIGN, "Ben Roe/ring.py": f"a = 1 #{exercise(3).points}"}
+BOTH_WAYS = {**DESIGN, "Ben Roe/ring.py": f"a = 1 #{find_exercise(3).points}"}
 MYDB_3, BOTH = ("--chapter=mydb-3", "--out=reports"), ("--chapter=3", "--chapter=mydb-3", "--out=reports")
 GRADEBOOKS = {
     "canvas": ("Student,ID,Section,{}\n    Points Possible,,,10,10\nAnn Lee,1,A\nBen Roe,2,A\n", "{} (901)"),

@@ -5,7 +5,7 @@ import pytest
 from msgspec.structs import replace
 
 from kvlab.course.chapters import chapters
-from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
+from kvlab.course.verdict import CaseVerdict, Check, CheckOutcome, Failure
 from kvlab.course.verdict_json import gradescope
 from tests.helpers.fake_grading import OUT
 from tests.helpers.fake_grading import grade as grade
@@ -14,7 +14,7 @@ from tests.helpers.gradescope import Results
 CHECKS = [
     Check(name, "A rule.", CheckOutcome.FAILED if name == "b" else CheckOutcome.PASSED) for name in "abcde"
 ]
-FOUR = PieceVerdict(3, "Ring", "ring.py", 1, tuple(CHECKS), points=5)
+FOUR = CaseVerdict(3, "Ring", "ring.py", 1, tuple(CHECKS), points=5)
 
 
 @pytest.mark.parametrize(

@@ -10,7 +10,6 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from kvlab.course.exercise_interface import unchecked
 from kvlab.course.pieces import loader
 from kvlab.course.verdict import Failure
 from kvlab.errors import KvlabError, UserError
@@ -343,8 +342,8 @@ def test_reports_go_back_only_to_the_students_that_a_system_can_find(grade):
 
 @pytest.mark.long
 def test_report_says_what_to_do_next(grade, monkeypatch):
-    def check_piece(chapter, piece, **_):
-        broken = unchecked(STORE, STORE.piece, 1, Failure(got="no", file=STORE.piece))
+    def check_piece(chapter, piece, _):
+        broken = STORE.empty_verdict(STORE.piece, 1, Failure(got="no", file=STORE.piece))
         return broken if b"(" in piece.read_bytes() else replace(checked(chapter, piece), seed=7)
 
     monkeypatch.setattr(batch, "check_piece", check_piece)
@@ -383,7 +382,7 @@ def test_report_begins_with_the_points_and_the_file_that_has_earned_them(grade):
     ("other", "corrections", "expected"), [(GOOD, "", "16"), (POOR, "", ""), (POOR, "ann,1,9,", "9")]
 )
 def test_version_without_a_verdict_could_be_the_best_one(other, corrections, expected, grade, monkeypatch):
-    def check_piece(chapter, piece, **_):
+    def check_piece(chapter, piece, _):
         if b"bug" in piece.read_bytes():
             raise KvlabError("a bug")
         return checked(chapter, piece)

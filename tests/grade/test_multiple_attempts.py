@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from kvlab.course import released_files
+from kvlab.course.catalog import find_exercise
 from kvlab.course.digests import code_digest
-from kvlab.course.exercise_interface import exercise
 from kvlab.course.pieces import loader
 from kvlab.grade.load_class import gather
 from kvlab.grade.submissions import Submission
@@ -17,7 +17,7 @@ from tests.helpers.fake_grading import OUT, grade, points, rows, said
 
 __all__ = ["grade"]  # a fixture
 
-STARTER, CARD = loader.chapter(1).starter_text, exercise("gift-card").starter_text
+STARTER, CARD = loader.chapter(1).starter_text, find_exercise("gift-card").starter_text
 GOOD, POOR = "a = 1 #16", "a = 2 #4"
 DESIGN = "import kvlab\nclass Shop(kvlab.Node):\n    async def put(self, key, value): ...\n"
 BETTER = f"{DESIGN}    async def get(self, key): ...\n"

@@ -6,10 +6,10 @@ from unittest.mock import patch
 
 import pytest
 
+from kvlab.course.catalog import find_exercise
 from kvlab.course.engine.run_checks import run_checks
-from kvlab.course.exercise_interface import exercise, mydb, solution_file
 from kvlab.course.mydb.solutions import solution_text
-from kvlab.course.mydb.task import task
+from kvlab.course.mydb.step import mydb
 from kvlab.design.examples import example
 from kvlab.grade.output.similarity_report import NAMES_MAX, not_compared
 from kvlab.grade.plagiarism import matches
@@ -41,11 +41,11 @@ submission_2:
 
 
 def ours(key):
-    return solution_file(exercise(key)).read_text(encoding="utf-8")
+    return find_exercise(key).solution_file.read_text(encoding="utf-8")
 
 
 def compared(key, files):
-    of = exercise(key)
+    of = find_exercise(key)
     every = [
         Submission(Student(name), {key: {text.encode(): of.piece}}, name=name) for name, text in files.items()
     ]
@@ -188,7 +188,7 @@ def test_a_run_of_enough_equal_tokens_shares_a_fingerprint_wherever_it_stands():
 
 def test_code_in_an_indented_tip_of_a_piece_is_base_code():
     tip = "async for replica, answer in asked:\n    if answers.add(replica, answer):\n        break\n"
-    assert all_hashes(token_sequences(tip.encode())) & tip_hashes(exercise(5))
+    assert all_hashes(token_sequences(tip.encode())) & tip_hashes(find_exercise(5))
 
 
 # -- which files match ---------------------------------------------------------------------------
@@ -206,7 +206,7 @@ def test_twenty_independent_files_have_no_match(key, too_short):
 )
 def test_independent_file_is_right(chapter, student, tmp_path):
     (piece := tmp_path / mydb(chapter).piece).write_text(independent_files(f"mydb-{chapter}")[student])
-    assert all(check.passed for check in run_checks(mydb(chapter).project, piece, shrinks=False))
+    assert all(check.passed for check in run_checks(mydb(chapter), piece, shrinks=False))
 
 
 @pytest.mark.parametrize("disguise", DISGUISES)
@@ -257,7 +257,7 @@ def test_disguised_solution_matches_ours(key):
     ],
 )
 def test_solution_with_one_changed_statement_is_similar_to_ours(grade, key, before, after):
-    piece = exercise(key).piece
+    piece = find_exercise(key).piece
     graded(grade, {f"ann/{piece}": ours(key).replace(before, after)}, key)
     note = (
         rf"{piece} is similar to kvlab's solution of {key} \(9\d%\). All last tips together show most of it"
@@ -267,7 +267,7 @@ def test_solution_with_one_changed_statement_is_similar_to_ours(grade, key, befo
 
 def test_most_lines_of_the_tips_without_one_method_are_no_match():
     *_, nearly_all, _, _ = dict.fromkeys(
-        solution_text(6, done + 1) for done in range(len(task(6).milestones))
+        solution_text(6, done + 1) for done in range(len(mydb(6).milestones))
     )
     assert pairs("mydb-6", {"ann": nearly_all}) == []
 
@@ -339,7 +339,7 @@ def test_page_goes_away_with_the_last_match(grade):
     ],
 )
 def test_note_about_our_solution_says_what_it_means(grade, key, ending):
-    piece = exercise(key).piece
+    piece = find_exercise(key).piece
     graded(grade, {f"ann/{piece}": ours(key)}, key)
     assert notes() == {"ann": f"{piece} has the same code as kvlab's solution {ending}"}
 

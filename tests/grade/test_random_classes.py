@@ -200,7 +200,7 @@ ALONE = [system for system in PATHS if system not in ("gradescope", "moodle with
 """The systems in which each student has files of their own."""
 AT = datetime(2026, 9, 30, 15, 40)
 SHAPES = ("{0.name}/ring.py", "{0.last}_{0.first}.py", "ring - {0.name}.py", "hw3_{0.registry}/kv/ring.py")
-RING = "".join(f"def {name}(): ...\n" for name in sorted(loader.chapter(3).asked))
+RING = "".join(f"def {name}(): ...\n" for name in sorted(loader.chapter(3).required_names))
 
 
 def work_of(system, one, random):

@@ -16,6 +16,7 @@ from click.testing import CliRunner
 
 from kvlab.cli import main
 from kvlab.course.pieces import loader
+from kvlab.course.runner.job import CheckOptions
 from kvlab.course.verdict import Check, CheckOutcome, PieceVerdict
 from kvlab.grade import batch
 from kvlab.grade.batch import Limits, grade_all
@@ -72,7 +73,7 @@ def graded(tmp_path_factory: pytest.TempPathFactory) -> Path:
     out = folder / "out"
     limit = ["--limit", "600"]  # on a busy machine, an endless piece has its share of the processor later
     with pytest.MonkeyPatch.context() as impatient:  # or fay's endless loop takes 2 s in each check
-        impatient.setattr(batch, "check_piece", partial(batch.check_piece, tick_s=0.05))
+        impatient.setattr(batch, "CheckOptions", partial(CheckOptions, tick_s=0.05))
         done = CliRunner().invoke(
             main, ["grade", str(folder / "all"), "--chapter", "1", "--seed", SEED, "--out", str(out), *limit]
         )
@@ -191,7 +192,7 @@ def test_as_many_pieces_are_checked_at_once_as_asked(tmp_path: Path, monkeypatch
     """Each check waits for the other. One after the other, they would wait forever."""
     both = threading.Barrier(2, timeout=20)
 
-    def check_piece(chapter: loader.Chapter, piece: Path, **_: object) -> PieceVerdict:
+    def check_piece(chapter: loader.Chapter, piece: Path, *_: object) -> PieceVerdict:
         both.wait()
         return verdict_of(chapter, piece)
 
@@ -204,7 +205,7 @@ def test_interrupted_run_continues_and_only_changed_pieces_are_checked_again(
 ) -> None:
     checked: list[str] = []
 
-    def check_piece(chapter: loader.Chapter, piece: Path, **_: object) -> PieceVerdict:
+    def check_piece(chapter: loader.Chapter, piece: Path, *_: object) -> PieceVerdict:
         if (text := piece.read_text(encoding="utf-8")) == "ctrl-c":
             raise KeyboardInterrupt
         checked.append(text)
@@ -249,7 +250,7 @@ def test_results_next_to_the_submissions_are_not_graded_as_submissions(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr(batch, "check_piece", lambda chapter, piece, **_: verdict_of(chapter, piece))
+    monkeypatch.setattr(batch, "check_piece", lambda chapter, piece, _: verdict_of(chapter, piece))
     work = tmp_path / "submissions" / "ann" / "kv" / STORE.piece
     work.parent.mkdir(parents=True)
     work.write_text("a = 1")

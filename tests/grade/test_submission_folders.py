@@ -78,7 +78,7 @@ def test_comment_makes_no_folder_a_students():
 
 
 def test_docstring_that_quotes_a_piece_is_not_that_piece():
-    code = "".join(f"class {name}: ...\n" for name in chapter(3).asked)
+    code = "".join(f"class {name}: ...\n" for name in chapter(3).required_names)
     assert chapter_written(code.encode()) == chapter(3)
     assert chapter_written(f"{code}(".encode()) == chapter(3)
     assert chapter_written(f'"""\n{code}"""'.encode()) is None

@@ -859,7 +859,7 @@ def test_a_failure_of_the_grader_is_never_a_grade(
 ) -> None:
     """The student needs a person, and the others get their grades."""
 
-    def check_piece(chapter: loader.Chapter, piece: Path, **_: object) -> PieceVerdict:
+    def check_piece(chapter: loader.Chapter, piece: Path, *_: object) -> PieceVerdict:
         return broken(piece, kind) if b"bug" in piece.read_bytes() else checked(chapter, piece)
 
     monkeypatch.setattr(batch, "check_piece", check_piece)

@@ -15,7 +15,7 @@ from click.testing import CliRunner, Result
 
 from kvlab.cli import main
 from kvlab.course.pieces import loader
-from kvlab.course.verdict import Check, CheckOutcome, PieceVerdict
+from kvlab.course.verdict import Check, CheckOutcome, Verdict
 from kvlab.grade import batch
 from kvlab.grade.exams.generate import ExamQuestion
 from kvlab.grade.output import class_page
@@ -32,12 +32,12 @@ def packed(files: Mapping[str, str | bytes]) -> bytes:
     return buffer.getvalue()
 
 
-def checked(chapter: loader.Chapter, piece: Path, **_: object) -> PieceVerdict:
+def checked(chapter: loader.Chapter, piece: Path, *_: object) -> Verdict:
     """Stand in for the checks: as many pass as the piece says."""
     score = int((re.findall(r"#(\d+)$", piece.read_text(encoding="utf-8")) or ["0"])[0])
     outcomes = [CheckOutcome.PASSED] * score + [CheckOutcome.NOT_TRIED] * (chapter.points - score)
     checks = tuple(Check(f"check_{i}", "A rule.", outcome) for i, outcome in enumerate(outcomes))
-    return PieceVerdict(chapter.key, chapter.title, str(piece), 1, checks)
+    return chapter.verdict_type(chapter.key, chapter.title, str(piece), 1, checks)
 
 
 @pytest.fixture

@@ -30,7 +30,7 @@ IMPORTED = [
     "kvlab.world.process.disk",
     "kvlab.stages.s09_merkle",
     "kvlab.stages.s10_leader",
-    "kvlab.course.runner.piece_checker",
+    "kvlab.course.runner.grader_main",
     "kvlab.course.runner.project_checker",
     *(f"kvlab.{module}" for module, _ in cli.COMMANDS.values()),
 ]

@@ -26,7 +26,9 @@ from kvlab.usercode.load_file import execute
 @contextlib.contextmanager
 def isolated():
     """Load pieces and checks in this process, and leave no trace of them."""
-    names = {name for of in loader.chapters().values() for name in (of.module, of.checks.stem, "solution")}
+    names = {
+        name for of in loader.chapters().values() for name in (of.module, of.checks_file.stem, "solution")
+    }
     profile = settings.get_current_profile_name()
     with mock.patch.dict(os.environ), warnings.catch_warnings(action="ignore"):
         try:

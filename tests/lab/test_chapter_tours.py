@@ -6,10 +6,10 @@ import re
 
 import pytest
 
-from kvlab.course.exercise_interface import our_mydb
-from kvlab.course.mydb.step_files import FILES
-from kvlab.course.mydb.task import task_named
-from kvlab.design.examples import AFTER_CHAPTER, example
+from kvlab.course.catalog import our_mydb
+from kvlab.course.mydb.registry import SOLUTION_NAMES, STEPS
+from kvlab.course.mydb.step import mydb_step
+from kvlab.design.examples import example
 from kvlab.design.loader import declared
 from kvlab.lab.defaults import default_config
 from kvlab.lab.drivers.piped_input import ScriptedDriver
@@ -42,8 +42,8 @@ LAST_SENTENCES = [
 def saved(tmp_path):
     def save(step, ours=None, edit=("", "")):
         """Save our file after the step `ours` under the name of this step."""
-        path = tmp_path / f"{FILES[step - 1].step.replace('-', '_')}.py"
-        text = example(AFTER_CHAPTER[ours or step]).read_text(encoding="utf-8")
+        path = tmp_path / f"{STEPS[step - 1].name.replace('-', '_')}.py"
+        text = example(SOLUTION_NAMES[ours or step]).read_text(encoding="utf-8")
         assert edit[0] in text
         path.write_text(text.replace(*edit), encoding="utf-8")
         return declared(path)
@@ -65,7 +65,7 @@ def test_our_file_opens_on_its_picture_and_gets_through_its_bad_day(saved, step)
         assert reader.model.shown.what == PICTURES[step - 1]
         assert reader.model.placed or step < 3
         *taken, _ = reader.offers()
-        assert [one.text for one in taken] == [one.text for one in CHAPTER_TOURS[FILES[step - 1].step].steps]
+        assert [one.text for one in taken] == [one.text for one in CHAPTER_TOURS[STEPS[step - 1].name].steps]
         assert any(LAST_SENTENCES[step - 1] in sentence for sentence in reader.said[-6:]), reader.said[-6:]
         assert reader.tour.offer(reader.model).task_check == ""
         assert len(reader.tour.results) > 1
@@ -131,7 +131,7 @@ def test_each_check_that_a_tour_names_is_one_of_its_task():
     for name, tour in CHAPTER_TOURS.items():
         claims = [*filter(None, [tour.opens]), *(claim for step in tour.steps for claim in step.claims)]
         named = {claim.check for claim in claims} | {step.check for step in tour.steps if step.check}
-        assert named <= set(task_named(name).check_names), name
+        assert named <= set(mydb_step(name).check_names), name
 
 
 @pytest.mark.processes
@@ -154,7 +154,7 @@ def test_tour_waits_for_a_file_that_takes_all_for_dead_at_its_start(saved):
 
 def test_each_step_has_a_row_and_starts_as_many_nodes_as_its_task(saved):
     for step, of in enumerate(our_mydb().values(), start=1):
-        assert (FILES[step - 1].step, default_config(saved(step)).nodes) == (of.key, of.project.nodes)
+        assert (STEPS[step - 1].name, default_config(saved(step)).nodes) == (of.key, of.nodes)
 
 
 def test_each_step_leaves_room_for_its_number_in_80_columns():

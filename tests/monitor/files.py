@@ -1,7 +1,7 @@
 """Our files of the chapters, under the names of the reader's, and wrong ones that differ by one edit."""
 
-from kvlab.course.mydb.step_files import FILES
-from kvlab.design.examples import AFTER_CHAPTER, example
+from kvlab.course.mydb.registry import SOLUTION_NAMES, STEPS
+from kvlab.design.examples import example
 from kvlab.design.loader import declared
 
 READS_ONE = 5, "N, R, W = 3, 2, 2", "N, R, W = 3, 1, 2"
@@ -16,8 +16,8 @@ WRONG = READS_ONE, FORGETS_THE_CONTEXT, KEEPS_ONE_SIBLING
 
 def saved(folder, step, old="", new="", name=""):
     """Save our file of this step with an edit, and return its stage."""
-    path = folder / (name or f"{FILES[step - 1].step.replace('-', '_')}.py")
-    text = example(AFTER_CHAPTER[step]).read_text(encoding="utf-8")
+    path = folder / (name or f"{STEPS[step - 1].name.replace('-', '_')}.py")
+    text = example(SOLUTION_NAMES[step]).read_text(encoding="utf-8")
     assert old in text
     path.write_text(text.replace(old, new), encoding="utf-8")
     return declared(path)

@@ -2,16 +2,16 @@
 
 from pathlib import Path
 
-from kvlab.course.mydb.task import task
+from kvlab.course.mydb.step import mydb
 
 
 def edited(chapter: int, edits: dict[str, str], folder: Path) -> Path:
     """Write our file with these replacements. The key "" adds methods that replace earlier ones."""
-    text = task(chapter).solution_file.read_text(encoding="utf-8")
+    text = mydb(chapter).solution_file.read_text(encoding="utf-8")
     for old, new in edits.items():
         assert old in text, old
         text = text.replace(old, new) if old else text + new
-    (path := folder / task(chapter).piece).write_text(text, encoding="utf-8")
+    (path := folder / mydb(chapter).piece).write_text(text, encoding="utf-8")
     return path
 
 

@@ -2,22 +2,20 @@
 
 from kvlab.course.engine.check_parts import Part
 from kvlab.course.engine.run_checks import PartRunner
-from kvlab.course.mydb.task import EARLIER, task
-from kvlab.course.projects.project import CheckKind
+from kvlab.course.mydb.step import mydb
+from kvlab.course.mydb.task import EARLIER
 from kvlab.course.verdict import CheckOutcome
 
 
 def scripted(step):
     """Return the step's own milestones: not the earlier chapters and the fuzzer, which take seconds."""
-    of = task(step)
-    return [
-        one for one in of.milestones if one.name != EARLIER and of.check_of(one).trial is not CheckKind.RANDOM
-    ]
+    of = mydb(step)
+    return [one for one in of.milestones if one.name != EARLIER and of.check_of(one).trial != "random"]
 
 
 def milestone_results(step, text, folder):
     """Run this text through them in order, and yield each result. A milestone only runs when it's needed."""
-    of = task(step)
+    of = mydb(step)
     (piece := folder / of.piece).write_text(text, encoding="utf-8")
     runner = PartRunner(of, piece, seed=1)
     for milestone in scripted(step):

@@ -2,11 +2,11 @@
 
 import pytest
 
+from kvlab.course.catalog import find_exercise
 from kvlab.course.engine.measurement_text import measurement_lines
 from kvlab.course.engine.run_checks import run_checks
-from kvlab.course.exercise_interface import exercise
-from kvlab.course.verdict import Check, CheckOutcome, Failure, Measurement, PieceVerdict, RingKey
-from kvlab.course.verdict_text import failure_lines, verdict_lines
+from kvlab.course.verdict import Check, CheckOutcome, Failure, Measurement, MydbVerdict, RingKey
+from kvlab.course.verdict_text import Layout, failure_lines, verdict_lines
 from kvlab.debugger.recorded_run import check_to_play
 from kvlab.errors import KvlabError
 from kvlab.game.own_code.check_playback import CheckController
@@ -19,15 +19,15 @@ def views_of(of, file, check):
 
 
 def bad_day(of, file):
-    (check,) = run_checks(of.project, file, only=[of.project.bad_day])
+    (check,) = run_checks(of, file, only=[of.bad_day])
     return check
 
 
 @pytest.mark.long
 @pytest.mark.parametrize("chapter", range(1, 10))
 def test_bad_day_fails_on_the_file_before_and_ends_well_on_ours(chapter):
-    of = exercise(f"mydb-{chapter}")
-    before, ours = of.project.starter_file, of.project.solution_file
+    of = find_exercise(f"mydb-{chapter}")
+    before, ours = of.starter_file, of.solution_file
     *_, last = views_of(of, before, check := bad_day(of, before))
     assert (last.outcome, last.debugging.verdict) == ("loss", check.failure.counterexample.headline)
     views = views_of(of, ours, check := bad_day(of, ours))
@@ -41,21 +41,23 @@ def test_bad_day_fails_on_the_file_before_and_ends_well_on_ours(chapter):
 
 @pytest.mark.long
 def test_error_is_printed_once(tmp_path):
-    check = bad_day(exercise("mydb-1"), edited(1, {"store[key] = value": "store[key] = 1 / 0"}, tmp_path))
+    check = bad_day(
+        find_exercise("mydb-1"), edited(1, {"store[key] = value": "store[key] = 1 / 0"}, tmp_path)
+    )
     assert str([*failure_lines(check, "", 1)]).count("division by zero") == 1
 
 
 @pytest.mark.long
 def test_file_that_has_changed_since_its_pass_is_not_called_a_survivor():
-    of = exercise("mydb-1")
-    check = bad_day(of, of.project.solution_file)
-    for text in (of.project.starter_text, "def (", of.project.starter_text.replace("pass", "1 / 0")):
+    of = find_exercise("mydb-1")
+    check = bad_day(of, of.solution_file)
+    for text in (of.starter_text, "def (", of.starter_text.replace("pass", "1 / 0")):
         with pytest.raises(KvlabError):
             CheckController(of, text, check)
 
 
 def verdict_of(*checks):
-    return PieceVerdict("mydb-3", "The ring", "mydb_3.py", 1, checks)
+    return MydbVerdict("mydb-3", "The ring", "mydb_3.py", 1, checks)
 
 
 def test_good_end_plays_only_if_all_checks_pass():
@@ -90,6 +92,6 @@ def test_ring_marks_the_quarter_that_moves(columns):
 def test_only_a_check_that_passes_shows_a_number_that_meets_its_goal(failure, folded):
     outcome = CheckOutcome.FAILED if failure else CheckOutcome.PASSED
     check = Check("few", "Few.", outcome, failure=failure, measurement=Measurement("traffic", 0, 0, "kB"))
-    assert str(verdict_lines(verdict_of(check), "", folded=folded)).count("Traffic: 0 kB.") == (
+    assert str(verdict_lines(verdict_of(check), "", Layout(folded=folded))).count("Traffic: 0 kB.") == (
         0 if failure else 1
     )

@@ -4,11 +4,11 @@ import pytest
 
 from kvlab.course.engine.measurement_text import measurement_lines
 from kvlab.course.engine.run_checks import run_checks
-from kvlab.course.exercise_interface import mydb
 from kvlab.course.mydb.harness import Run
-from kvlab.course.mydb.task import EARLIER, task
-from kvlab.course.projects.project import CheckKind
-from kvlab.course.runner.project_checker import Grading
+from kvlab.course.mydb.step import mydb
+from kvlab.course.mydb.task import EARLIER
+from kvlab.course.runner.job import CheckOptions
+from kvlab.course.runner.project_checker import DesignChecker
 from kvlab.course.verdict import CheckOutcome
 from kvlab.explain.violation import Leftovers
 from tests.cases.fixtures import kvlab
@@ -20,15 +20,15 @@ each_chapter = pytest.mark.parametrize("chapter", range(1, 11))
 
 
 def checked(chapter, piece, name):
-    (check,) = run_checks(task(chapter), piece, only=[name], shrinks=False)
+    (check,) = run_checks(mydb(chapter), piece, only=[name], shrinks=False)
     return check
 
 
 def failures(chapter, piece, seed):
     """The fuzzer's check takes seconds, so only the sweep has it for all chapters."""
     fuzzes = FIRST or chapter == 3
-    names = [check.name for check in task(chapter).checks if fuzzes or check.trial is not CheckKind.RANDOM]
-    return [check for check in run_checks(task(chapter), piece, seed, only=names) if not check.passed]
+    names = [check.name for check in mydb(chapter).checks if fuzzes or check.trial != "random"]
+    return [check for check in run_checks(mydb(chapter), piece, seed, only=names) if not check.passed]
 
 
 def exit_code_of(scenario, piece):
@@ -39,7 +39,7 @@ def exit_code_of(scenario, piece):
 @each_seed(2, fixed=(1,))
 @each_chapter
 def test_our_file_passes(chapter, seed):
-    assert failures(chapter, task(chapter).solution_file, seed) == []
+    assert failures(chapter, mydb(chapter).solution_file, seed) == []
 
 
 @each_seed(1, fixed=(2,))
@@ -65,13 +65,13 @@ def test_check_catches_the_mistake_in_a_run_that_fails_again(chapter, name, edit
 
 @pytest.mark.parametrize("chapter", range(1, 10))  # the finale's are in test_grows.py
 def test_each_scripted_check_has_a_planted_mistake(chapter):
-    names = {check.name for check in task(chapter).checks if check.trial is not CheckKind.RANDOM}
+    names = {check.name for check in mydb(chapter).checks if check.trial != "random"}
     assert names - {name for number, name in WRONG if number == chapter} <= {EARLIER}
 
 
 @each_chapter
 def test_bad_day_fails_on_the_file_before_and_ends_well_on_ours(chapter, tmp_path):
-    of, piece = task(chapter), edited(chapter, {}, tmp_path)
+    of, piece = mydb(chapter), edited(chapter, {}, tmp_path)
     assert checked(chapter, of.starter_file, of.bad_day).has_a_run
     assert exit_code_of(checked(chapter, piece, of.bad_day).scenario, piece) == 0
 
@@ -79,7 +79,9 @@ def test_bad_day_fails_on_the_file_before_and_ends_well_on_ours(chapter, tmp_pat
 @pytest.mark.sweep
 @pytest.mark.parametrize("chapter", range(1, 11) if FIRST else [4])
 def test_file_of_the_chapter_before_earns_no_points(chapter):
-    verdict = Grading(mydb(chapter), task(chapter).starter_file, fenced=False).verdict()
+    verdict = DesignChecker(
+        mydb(chapter), mydb(chapter).starter_file, CheckOptions(restricted=False)
+    ).verdict()
     assert (verdict.passed, verdict.score, verdict.is_grade) == (False, 0, True)
 
 
@@ -87,13 +89,13 @@ def test_file_of_the_chapter_before_earns_no_points(chapter):
     ("chapter", "missing"), [(3, "@kvlab.replicas"), (6, "context"), (7, "@kvlab.alive")]
 )
 def test_first_check_names_what_is_not_written_yet(chapter, missing):
-    check = checked(chapter, task(chapter).starter_file, task(chapter).check_names[0])
+    check = checked(chapter, mydb(chapter).starter_file, mydb(chapter).check_names[0])
     assert (check.outcome, missing in check.failure.got) == (CheckOutcome.TO_DO, True)
 
 
 @pytest.mark.parametrize("promises", ['"convergence", "linearizable"', '"no-lost-writes"'])
 def test_file_must_be_either_a_bank_or_a_shop(promises, tmp_path):
-    check = checked(2, edited(2, {'"convergence"': promises}, tmp_path), task(2).bad_day)
+    check = checked(2, edited(2, {'"convergence"': promises}, tmp_path), mydb(2).bad_day)
     assert check.outcome is CheckOutcome.TO_DO
 
 
@@ -106,7 +108,7 @@ def test_measured_check_has_its_number_whether_it_passes_or_not(edits, moved, pa
 
 
 def test_idle_traffic_stands_beside_that_of_our_tree():
-    measurement = checked(9, task(9).solution_file, "is_quiet_when_replicas_agree").measurement
+    measurement = checked(9, mydb(9).solution_file, "is_quiet_when_replicas_agree").measurement
     assert measurement.ours == ("our tree", round(measurement.value, 1))
 
 

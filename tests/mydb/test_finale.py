@@ -10,10 +10,11 @@ from click.testing import CliRunner
 from msgspec.structs import replace
 
 from kvlab.cli import fuzz, main
+from kvlab.course.catalog import find_exercise
 from kvlab.course.curriculum import FINALE
-from kvlab.course.exercise_interface import exercise, mydb
 from kvlab.course.finale import check_groups, final_fuzz
 from kvlab.course.finale.attack_progress import TOO_EARLY, AttackProgress, run_count
+from kvlab.course.mydb.step import mydb
 from kvlab.course.workspace import PROGRESS, Workspace
 from kvlab.fuzz.judge import Judged, Kind
 from kvlab.fuzz.search import hurried, search
@@ -22,7 +23,7 @@ from kvlab.web.cluster import fuzz_playback, simulation
 
 pytestmark = pytest.mark.long
 
-OURS = mydb(9).project.solution_file.read_text(encoding="utf-8")
+OURS = mydb(9).solution_file.read_text(encoding="utf-8")
 PASSED_GROUPS = {"new disk": False, "sixth server": True, "delete": False}
 """Of that file. test_grows.py runs their checks."""
 PROMISES_NOTHING = "\n    promises = survives = []\n"
@@ -87,7 +88,7 @@ def test_terminal_and_site_draw_the_same_card_from_the_runs_with_faults(runs):
     unchecked.add(replace(bad, plan=replace(bad.plan, checks=())))
     assert unchecked.days == 0
     assert bad.plan.config().nodes == 5
-    assert {*mydb(9).project.promises} <= {*bad.plan.checks}
+    assert {*mydb(9).promises} <= {*bad.plan.checks}
     shown = texts(svg := Path("card.svg").read_text(encoding="utf-8"))
     written = [line for line in text.splitlines() if line]
     assert {"1", "bad day.", f"{len(written)} lines", "1 not in the book"} <= shown
@@ -107,13 +108,13 @@ def test_terminal_and_site_draw_the_same_card_from_the_runs_with_faults(runs):
 @pytest.mark.parametrize("seeds", [range(3), range(1, 2), range(2, 4)])
 def test_progress_knows_how_many_runs_there_will_be(monkeypatch, seeds):
     monkeypatch.setattr("kvlab.fuzz.search.judge", lambda plan, **_: Judged(plan, Kind.HOLDS))
-    file = mydb(9).project.solution_file
+    file = mydb(9).solution_file
     for config in (hurried(9), *(final_fuzz.cluster_of(file, step) for step in final_fuzz.STEPS)):
         assert run_count(config, seeds) == len(list(search(config, seeds, sizes=())))
 
 
 def test_runs_that_decide_nothing_get_no_card_and_the_reason():
-    config = final_fuzz.cluster_of(mydb(9).project.solution_file, "mydb-9")
+    config = final_fuzz.cluster_of(mydb(9).solution_file, "mydb-9")
     progress = AttackProgress(config, [1])
     progress.add(replace(next(search(config, [1], sizes=())), kind=Kind.UNDECIDED))
     assert "No run could decide" in progress.why_no_card
@@ -189,7 +190,7 @@ def test_wrong_file_gets_no_card_although_it_promises_nothing():
 
 
 def test_our_file_is_called_ours_and_ends_no_reader_s_finale():
-    assert attacked(FORGETFUL, "--piece", str(mydb(9).project.solution_file)).exit_code == 0
+    assert attacked(FORGETFUL, "--piece", str(mydb(9).solution_file)).exit_code == 0
     shown = texts(Path("card.svg").read_text(encoding="utf-8"))
     assert {"all from the book", "kvlab fuzz mydb-9 --piece=chapter_9.py --seeds 1"} <= shown
     assert not is_done()
@@ -205,10 +206,10 @@ def test_file_without_siblings_is_told_what_it_lacks():
 
 
 def test_grown_file_is_attacked_with_wiped_disks_and_the_older_command_points_to_it(runs):
-    grows = exercise("mydb-grows")
+    grows = find_exercise("mydb-grows")
     attacked(FORGETFUL)
     Path(grows.place).mkdir()
-    Path(grows.place, grows.piece).write_text(grows.project.solution_file.read_text(encoding="utf-8"))
+    Path(grows.place, grows.piece).write_text(grows.solution_file.read_text(encoding="utf-8"))
     Workspace(Path.cwd()).note(grows.key, "build")
     assert "type `kvlab fuzz mydb-grows`" in CliRunner().invoke(main, ["fuzz", "mydb-9"]).output
     assert CliRunner().invoke(main, ["fuzz", "mydb-grows", "--seeds", "1", "--card", "a.svg"]).exit_code == 0
@@ -242,14 +243,14 @@ def test_film_of_the_pieces_runs_them_and_leaves_other_figures_alone(monkeypatch
         lambda lines, world, watch: worlds.append(world) or play(lines, world, watch=watch),
     )
     page = finale.Finale()
-    page.start(pieces={"3": exercise(3).file("solution.py").read_text(encoding="utf-8")})
+    page.start(pieces={"3": find_exercise(3).file("solution.py").read_text(encoding="utf-8")})
     assert any("film" in page.attack(with_film=True) for _ in range(2))
     assert list(worlds[0].config.own_code.files) == [3]
     assert simulation.own_code == {}
 
 
 def test_site_attacks_the_pieces_too():
-    page, ring = finale.Finale(), exercise(3)
+    page, ring = finale.Finale(), find_exercise(3)
     assert "problem" in page.start(pieces={"3": ring.starter_text})
     page.start(pieces={"3": ring.file("solution.py").read_text(encoding="utf-8")})
     while "is_over" not in page.attack():

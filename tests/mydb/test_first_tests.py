@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from kvlab.course import workspace
-from kvlab.course.exercise_interface import mydb
+from kvlab.course.mydb.step import mydb
 from kvlab.course.progress import starting_file
 from kvlab.course.workspace_zip import unpack
 from kvlab.errors import KvlabError
@@ -46,7 +46,7 @@ def test_first_test_fails_on_the_starter_and_passes_on_our_solution(mine, number
     test = runpy.run_path(str(file))[first]
     with pytest.raises((AssertionError, KvlabError)):
         test()
-    shutil.copy(of.project.solution_file, mine.piece(of))
+    shutil.copy(of.solution_file, mine.piece(of))
     test()
 
 
@@ -54,7 +54,7 @@ def test_first_test_fails_on_the_starter_and_passes_on_our_solution(mine, number
 @pytest.mark.parametrize("folder", [".", "mydb/mydb-2"])
 def test_pytest_runs_it_from_the_root_and_from_its_folder(mine, folder):
     first, *_ = names_in(opened(mine, 2))
-    shutil.copy(mydb(2).project.solution_file, mine.piece(mydb(2)))
+    shutil.copy(mydb(2).solution_file, mine.piece(mydb(2)))
     command = [sys.executable, "-m", "pytest", "-q", "-k", first]
     done = subprocess.run(command, cwd=mine.folder / folder, capture_output=True, text=True)
     assert (done.returncode, "1 passed" in done.stdout) == (0, True), done.stdout
@@ -69,7 +69,7 @@ def test_edited_tests_stay_and_are_neither_work_nor_a_submission(mine, tmp_path)
     starting_file.reset(mine, mydb(1))
     assert file.read_text() == edited
 
-    shutil.copy(mydb(1).project.solution_file, mine.piece(mydb(1)))
+    shutil.copy(mydb(1).solution_file, mine.piece(mydb(1)))
     packed = Path(shutil.make_archive(str(tmp_path / "class" / "ann"), "zip", mine.folder))
     assert opened(unpack(packed, tmp_path / "again"), 1).read_text() == edited
     [ann] = gather([packed.parent], ["mydb-1"]).submissions

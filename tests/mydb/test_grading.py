@@ -7,7 +7,8 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from kvlab.course.exercise_interface import exercise, mydb
+from kvlab.course.catalog import find_exercise
+from kvlab.course.mydb.step import mydb
 from kvlab.errors import UserError
 from kvlab.grade import batch, one_submission
 from kvlab.grade.autograder import write_autograder, write_wheel
@@ -15,7 +16,7 @@ from tests.helpers.fake_grading import OUT, answer, asked, checked, grade, packe
 
 __all__ = ["grade"]  # a fixture
 
-RING, OURS_5 = exercise(3), mydb(6).starter_text
+RING, OURS_5 = find_exercise(3), mydb(6).starter_text
 BOTH = ("--chapter", "3", "--chapter", "mydb-3", "--out", "reports")
 
 
@@ -113,7 +114,9 @@ def test_moodle_s_one_grade_counts_a_chapter_once(grade):
     ["mydb-5.py", "MyDB05.py", "mydb_5 (1).py", "mydb_5-1.py", "mydb_5_new.py", "mydb_5", "mydb-5/mydb.py"],
 )
 def test_name_says_the_chapter_also_if_the_functions_are_those_of_a_piece(grade, name):
-    functions = "".join(f"def {one}(): ...\n" for one in exercise(4).asked) if ".py" in name else ""
+    functions = (
+        "".join(f"def {one}(): ...\n" for one in find_exercise(4).required_names) if ".py" in name else ""
+    )
     assert scores(grade({f"ann/{name}": design(2, functions)}, "", "--json")) == {"ann": {"mydb-5": 2}}
 
 
@@ -175,7 +178,7 @@ def test_autograder_takes_either_way_and_names_a_file_that_it_leaves_out():
 @pytest.mark.long
 def test_autograder_brings_the_starters(tmp_path):
     with zipfile.ZipFile(write_wheel(tmp_path)) as wheel:
-        assert f"kvlab/docs/designs/{mydb(1).project.starter}" in wheel.namelist()
+        assert f"kvlab/docs/designs/{mydb(1).starter_file.name}" in wheel.namelist()
 
 
 @pytest.mark.processes

@@ -5,12 +5,13 @@ from pathlib import Path
 import pytest
 
 from kvlab.cli.progress.next_step import after_pass, way_lines
+from kvlab.course.catalog import find_exercise
 from kvlab.course.curriculum import FINALE, Step, Stop, Track, way
 from kvlab.course.engine.counterexample_text import counterexample_lines
 from kvlab.course.engine.run_checks import run_checks
-from kvlab.course.exercise_interface import exercise, mydb
 from kvlab.course.finale import finale_command
 from kvlab.course.finale.check_groups import passed_groups
+from kvlab.course.mydb.step import mydb
 from kvlab.course.progress import starting_file
 from kvlab.course.progress.file import PROGRESS
 from kvlab.course.verdict import CheckOutcome
@@ -18,7 +19,7 @@ from kvlab.course.workspace import Workspace
 from tests.mydb.edits import edited
 from tests.mydb.grows_mistakes import BY_CHECK, TOMBSTONE
 
-GROWS = exercise("mydb-grows")
+GROWS = find_exercise("mydb-grows")
 
 
 @pytest.fixture
@@ -44,7 +45,7 @@ def test_it_begins_with_your_chapter_9_and_only_then_needs_a_newer_kvlab(mine):
 @pytest.mark.long
 def test_a_pass_leads_to_the_fuzzer_which_then_attacks_that_file(mine):
     starting_file.begin(mine, GROWS)
-    mine.note_hints(GROWS.key, 1, GROWS.project.milestones[0])
+    mine.note_hints(GROWS.key, 1, GROWS.milestones[0])
     assert way(mine.progress()).on == Stop(9, Step.REPAIR)
     assert finale_command(Track.MYDB, mine.noted()).startswith("kvlab fuzz mydb-9 ")
     mine.note_checked(GROWS, mine.version(GROWS), True)
@@ -76,23 +77,23 @@ def test_a_pass_that_is_not_saved_yet_already_leads_to_the_attack_on_that_file(m
 
 @pytest.mark.long
 def test_the_card_knows_which_days_our_chapter_9_survives():
-    days = passed_groups(mydb(9).project.solution_file)
+    days = passed_groups(mydb(9).solution_file)
     assert days == {"new disk": False, "sixth server": True, "delete": False}
 
 
 @pytest.mark.long
 @pytest.mark.parametrize(("name", "mistake"), [(name, one) for name in BY_CHECK for one in BY_CHECK[name]])
 def test_check_catches_the_mistake(name, mistake, tmp_path):
-    piece = edited(GROWS.project.step, BY_CHECK[name][mistake], tmp_path)
-    (check,) = run_checks(GROWS.project, piece, only=[name], shrinks=False)
+    piece = edited(GROWS.number, BY_CHECK[name][mistake], tmp_path)
+    (check,) = run_checks(GROWS, piece, only=[name], shrinks=False)
     assert check.outcome is (CheckOutcome.RAISED if "crashes" in mistake else CheckOutcome.FAILED)
 
 
 @pytest.mark.long
 def test_the_report_of_a_lost_empty_string_names_no_server_that_lacks_it(tmp_path):
     reuses_a_dot = {TOMBSTONE: f"{TOMBSTONE}\n        self.counts.clear()"}
-    piece = edited(GROWS.project.step, reuses_a_dot, tmp_path)
-    (check,) = run_checks(GROWS.project, piece, only=["deletes_what_was_seen"])
+    piece = edited(GROWS.number, reuses_a_dot, tmp_path)
+    (check,) = run_checks(GROWS, piece, only=["deletes_what_was_seen"])
     report = " ".join(line for line, _ in counterexample_lines(check, 200, 40))
     assert "Ann writes '' at n1, and hears ok." in report
     assert "store it" not in report.partition("Ann writes ''")[2]
@@ -100,8 +101,8 @@ def test_the_report_of_a_lost_empty_string_names_no_server_that_lacks_it(tmp_pat
 
 @pytest.mark.long
 def test_the_report_of_a_wrong_answer_of_delete_shows_its_line(tmp_path):
-    piece = edited(GROWS.project.step, {"return bool(values)": "return True"}, tmp_path)
-    (check,) = run_checks(GROWS.project, piece, only=["deletes_what_was_seen"])
+    piece = edited(GROWS.number, {"return bool(values)": "return True"}, tmp_path)
+    (check,) = run_checks(GROWS, piece, only=["deletes_what_was_seen"])
     report = " ".join(line for line, _ in counterexample_lines(check, 200, 40))
     assert "Expected False from `delete` at n1, but found True." in report
     assert "return True  -> True" in report
@@ -124,11 +125,11 @@ def test_the_report_of_a_wrong_answer_of_delete_shows_its_line(tmp_path):
     ],
 )
 def test_mistake_fails_its_check_at_the_milestone_about_it(mistake, milestone, tmp_path):
-    name = GROWS.project.milestone(milestone).check
-    piece = edited(GROWS.project.step, BY_CHECK[name][mistake], tmp_path)
-    (check,) = run_checks(GROWS.project, piece, only=[name], shrinks=False)
+    name = GROWS.milestone(milestone).check
+    piece = edited(GROWS.number, BY_CHECK[name][mistake], tmp_path)
+    (check,) = run_checks(GROWS, piece, only=[name], shrinks=False)
     assert check.milestone == milestone
 
 
 def test_each_check_of_a_group_has_a_planted_mistake():
-    assert [check.name for check in GROWS.project.checks if check.group] == [*BY_CHECK]
+    assert [check.name for check in GROWS.checks if check.group] == [*BY_CHECK]

@@ -9,20 +9,21 @@ from msgspec.structs import replace
 
 from kvlab.cli import main
 from kvlab.course import workspace
-from kvlab.course.exercise_interface import mydb
 from kvlab.course.mydb import milestone_text
 from kvlab.course.mydb.solutions import solution_text
+from kvlab.course.mydb.step import mydb
 from kvlab.course.progress import checkpoints, starting_file
-from kvlab.course.runner.project_checker import Grading
+from kvlab.course.runner.job import CheckOptions
+from kvlab.course.runner.project_checker import DesignChecker
 from kvlab.course.verdict import Checkpoint, Measurement
-from kvlab.course.verdict_text import verdict_lines
+from kvlab.course.verdict_text import Layout, verdict_lines
 from kvlab.explain.analysis.line_ranking import Earlier, familiarity_of
 from kvlab.explain.recording.source_index import index_of
 from kvlab.web.milestone_view import milestone_view
 
 OF = mydb(6)
-NAMES = [milestone.name for milestone in OF.project.milestones]
-RULES = [milestone.rule for milestone in OF.project.milestones]
+NAMES = [milestone.name for milestone in OF.milestones]
+RULES = [milestone.rule for milestone in OF.milestones]
 after = partial(solution_text, 6)
 SLIP = after(5).replace("count <= context", "count < context")
 
@@ -35,7 +36,9 @@ def at(number):
 def check(tmp_path):
     def checked(text, checkpoint, of=OF, **options):
         (piece := tmp_path / of.piece).write_text(text)
-        return Grading(of, piece, **{"whole": False} | options, fenced=False, checkpoint=checkpoint).verdict()
+        return DesignChecker(
+            of, piece, CheckOptions(**{"run_all": False} | options, restricted=False, checkpoint=checkpoint)
+        ).verdict()
 
     return checked
 
@@ -49,7 +52,7 @@ def mine(tmp_path, monkeypatch):
 
 
 def screen(verdict, **options):
-    return [line for line, _ in verdict_lines(verdict, "kvlab check mydb-6", columns=80, **options)]
+    return [line for line, _ in verdict_lines(verdict, "kvlab check mydb-6", Layout(columns=80, **options))]
 
 
 def kvlab(line):
@@ -64,14 +67,14 @@ def test_new_milestone_shows_its_task_until_the_code_changes(check):
     assert rows[:3] == [f"ok  {RULES[3]}", "", f"Next: {RULES[4]}"]
     assert all(words in " ".join(rows) for words in ("then eggs at n4", "`context`", "So far: A customer"))
     assert "The situation: Ann" in " ".join(rows)
-    assert verdict.checkpoint == at(4)
+    assert verdict.progress.checkpoint == at(4)
     assert screen(check(f"{after(3)}# a comment\n", at(4))) == [top, *rows]
 
     verdict = check(SLIP, at(4))
     top, headline, rule, *rows = screen(verdict)
     assert (top.endswith("fails"), headline[:10], rule) == (True, "A customer", f"Rule: {RULES[4]}")
     assert any("count < context" in row for row in rows)
-    assert verdict.checkpoint == at(4)
+    assert verdict.progress.checkpoint == at(4)
 
 
 @pytest.mark.long
@@ -80,23 +83,23 @@ def test_milestone_that_fails_again_is_the_first_news_and_the_checkpoint_stays(c
     assert screen(verdict)[1] == "This milestone has passed before, and fails now."
     assert screen(verdict, whole=True)[2].startswith(milestone_text.REGRESSED)
     assert milestone_view(verdict, SLIP)["said"].endswith("It has passed before")
-    assert verdict.checkpoint == at(12)
+    assert verdict.progress.checkpoint == at(12)
 
 
 @pytest.mark.long
 def test_file_from_elsewhere_gets_the_same_report_each_time_and_a_starter_its_task(check):
     first = check(SLIP, Checkpoint())
-    assert screen(first) == screen(check(SLIP, first.checkpoint)) == screen(check(SLIP, None))
+    assert screen(first) == screen(check(SLIP, first.progress.checkpoint)) == screen(check(SLIP, None))
     assert screen(first)[0].endswith("fails")
     edited = f"{SLIP}MORE = 1\n"
-    assert milestone_view(check(edited, first.checkpoint), edited)["milestone"]["changed"] == []
-    assert not check(mydb(5).starter_text, Checkpoint(), mydb(5)).is_begun
+    assert milestone_view(check(edited, first.progress.checkpoint), edited)["milestone"]["changed"] == []
+    assert not check(mydb(5).starter_text, Checkpoint(), mydb(5)).progress.is_begun
 
 
 @pytest.mark.long
 def test_broken_earlier_promise_is_no_task(check):
     verdict = check(solution_text(4).replace("TOKENS = 16", "TOKENS = 1"), Checkpoint((), "old"), mydb(4))
-    assert (verdict.current.name, verdict.is_begun) == ("keeps_earlier_promises", True)
+    assert (verdict.progress.current.name, verdict.progress.is_begun) == ("keeps_earlier_promises", True)
     assert screen(verdict)[1].startswith("Milestone: ")
 
 
@@ -128,19 +131,25 @@ def test_line_is_the_less_familiar_the_later_it_was_written():
 @pytest.mark.long
 def test_optional_milestone_costs_no_point_and_a_grader_skips_it(check):
     """Chapter 9 takes long. So this is chapter 6, with one check and one optional milestone."""
-    first, second, *_ = OF.project.milestones
-    task = replace(OF.project, checks=OF.project.checks[:1], milestones=(first, replace(second, check="")))
-    of = replace(OF, project=task)
-    verdicts = check(after(1), None, of), check(after(2), None, of), check(after(2), None, of, optional=False)
+    first, second, *_ = OF.milestones
+    of = replace(OF, checks=OF.checks[:1], milestones=(first, replace(second, check="")))
+    verdicts = (
+        check(after(1), None, of),
+        check(after(2), None, of),
+        check(after(2), None, of, run_optional=False),
+    )
     assert [(one.passed, one.score) for one in verdicts] == [(True, 1)] * 3
-    assert [one.milestones[-1].outcome for one in verdicts] == ["failed", "passed", "not tried"]
+    assert [one.progress.milestones[-1].outcome for one in verdicts] == ["failed", "passed", "not tried"]
     assert [RULES[1] in " ".join(screen(one)) for one in verdicts] == [True, True, False]
     assert ["passes too" in " ".join(screen(one)) for one in verdicts] == [False, True, False]
-    pages = [milestone_view(replace(one, checkpoint=at(1)), "")["said"] for one in verdicts[:2]]
+    saved = [replace(one, progress=replace(one.progress, checkpoint=at(1))) for one in verdicts[:2]]
+    pages = [milestone_view(one, "")["said"] for one in saved]
     assert [said.partition("The optional one ")[2] for said in pages] == ["is left", "passes too"]
-    missed = replace(verdicts[0].optional, measurement=Measurement("the search", 90, 60, "keys"))
-    assert screen(replace(verdicts[0], optional=missed))[-1].split()[:2] == ["goal", "60"]
-    assert check(after(0), None, of, whole=True).optional.outcome == "not tried"
+    missed = replace(verdicts[0].progress.optional, measurement=Measurement("the search", 90, 60, "keys"))
+    assert screen(replace(verdicts[0], progress=replace(verdicts[0].progress, optional=missed)))[-1].split()[
+        :2
+    ] == ["goal", "60"]
+    assert check(after(0), None, of, run_all=True).progress.optional.outcome == "not tried"
 
 
 @pytest.mark.processes
@@ -167,11 +176,11 @@ def test_json_lists_the_milestones_in_order_and_the_checks_as_before(mine):
     mine.piece(OF).write_text(after(2))
     found = json.loads(kvlab("check mydb-6 --json"))
     listed = [(one["name"], one["check"]) for one in found["milestones"]]
-    assert listed == [(one.name, one.check) for one in OF.project.milestones]
+    assert listed == [(one.name, one.check) for one in OF.milestones]
     outcomes = [one["outcome"] for one in found["milestones"][:5]]
     assert outcomes == ["passed", "passed", "failed", "not tried", "failed"]
     checks = [(one["name"], one["rule"]) for one in found["checks"]]
-    assert checks == [(one.name, one.rule) for one in OF.project.checks]
+    assert checks == [(one.name, one.rule) for one in OF.checks]
     assert "checkpoint" not in found
 
 
@@ -181,7 +190,7 @@ def test_damaged_or_newer_checkpoint_counts_as_none(stored):
 
 
 def test_tips_that_were_seen_of_a_check_stay_seen_in_its_milestones(mine):
-    first, of_another_check, _, _, fifth, *_ = OF.project.milestones
+    first, of_another_check, _, _, fifth, *_ = OF.milestones
     mine.note(OF.key, "hint", f"{first.check}=1")
     mine.note_hints(OF.key, 2, first)
     assert [mine.hints_seen(OF.key, one) for one in (first, of_another_check, fifth)] == [2, 0, 1]
@@ -189,7 +198,7 @@ def test_tips_that_were_seen_of_a_check_stay_seen_in_its_milestones(mine):
 
 @pytest.mark.processes
 def test_hint_shows_the_inherited_tips_before_it_opens_another(mine):
-    mine.note(OF.key, "hint", f"{OF.project.milestones[0].check}=1")
+    mine.note(OF.key, "hint", f"{OF.milestones[0].check}=1")
     first, second = kvlab("hint mydb-6"), kvlab("hint mydb-6")
     assert [("Tip 1 of" in one, "Tip 2 of" in one) for one in (first, second)] == [
         (True, False),

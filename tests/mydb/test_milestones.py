@@ -7,12 +7,13 @@ from difflib import ndiff
 import pytest
 
 from kvlab.course.mydb.solutions import solution_text
-from kvlab.course.mydb.task import EARLIER, task
+from kvlab.course.mydb.step import mydb
+from kvlab.course.mydb.task import EARLIER
 from tests.helpers.seeds import FIRST
 from tests.mydb.stuck import first_failure, scripted
 
 LINES_MAX = 12
-PLACES = [(step, number) for step in range(1, 11) for number in range(1, len(task(step).milestones) + 1)]
+PLACES = [(step, number) for step in range(1, 11) for number in range(1, len(mydb(step).milestones) + 1)]
 
 
 def each(places):
@@ -25,17 +26,17 @@ def added(step, number):
 
 
 def needs_code(step, number):
-    return not task(step).milestones[number - 1].lines
+    return not mydb(step).milestones[number - 1].lines
 
 
 def is_finished(step, number):
     """test_checks.py has the finished files, so only the sweep runs them here."""
-    return all(one.lines for one in task(step).milestones[number:])
+    return all(one.lines for one in mydb(step).milestones[number:])
 
 
 @pytest.mark.parametrize("step", range(1, 11), ids="step{}.".format)
 def test_margins_of_the_source_count_the_milestones_of_the_task(step):
-    for number, milestone in enumerate(task(step).milestones, start=1):
+    for number, milestone in enumerate(mydb(step).milestones, start=1):
         if milestone in scripted(step):
             has_changed = solution_text(step, number) != solution_text(step, number - 1)
             assert has_changed == needs_code(step, number), (
@@ -48,7 +49,7 @@ def test_margins_of_the_source_count_the_milestones_of_the_task(step):
 @pytest.mark.long
 @each(PLACES)
 def test_milestone_is_small(step, number):
-    milestone = task(step).milestones[number - 1]
+    milestone = mydb(step).milestones[number - 1]
     assert len(added(step, number)) <= LINES_MAX
     assert max(map(len, solution_text(step, number).splitlines())) <= 80
     if milestone in scripted(step):
@@ -63,8 +64,8 @@ def test_milestone_is_small(step, number):
 @pytest.mark.long
 @each(PLACES)
 def test_last_tip_has_the_lines_of_its_milestone_and_no_others(step, number):
-    milestone = task(step).milestones[number - 1]
-    tip = task(step).tips(milestone.name)[-1].text
+    milestone = mydb(step).milestones[number - 1]
+    tip = mydb(step).milestone_hints(milestone.name)[-1].text
     if needs_code(step, number):
         code = [line for line in added(step, number) if not line.startswith(("    # ", "# "))]
         assert {line for line in re.findall(r"(?m)^\+(.+)", tip) if not line.startswith("    # ")} == {*code}
@@ -78,7 +79,7 @@ def test_last_tip_has_the_lines_of_its_milestone_and_no_others(step, number):
 @pytest.mark.long
 @each(PLACES)
 def test_words_assume_none_of_our_names(step, number):
-    milestone = task(step).milestones[number - 1]
+    milestone = mydb(step).milestones[number - 1]
     nodes = ast.walk(ast.parse(solution_text(step)))
     ours = {node.name for node in nodes if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)}
     named = re.findall(r"`(?:await )?(?:self\.)?(\w+)[`(]", " ".join([milestone.rule, *milestone.tips]))
@@ -87,7 +88,7 @@ def test_words_assume_none_of_our_names(step, number):
 
 @pytest.mark.parametrize("step", range(1, 11), ids="step{}.".format)
 def test_each_check_has_milestones_and_only_the_last_one_may_be_optional(step):
-    of = task(step)
+    of = mydb(step)
     checks, names = [one.check for one in of.milestones], [one.name for one in of.milestones]
     assert set(checks) - {""} == set(of.check_names), "each `check` of a milestone must name a [[checks]]"
     assert all(checks[:-1])
@@ -104,7 +105,7 @@ def test_each_check_has_milestones_and_only_the_last_one_may_be_optional(step):
 @pytest.mark.sweep
 @each([place for place in PLACES if needs_code(*place) and (FIRST or not is_finished(*place))])
 def test_our_file_passes_up_to_the_next_milestone_that_needs_code(step, number, tmp_path):
-    of = task(step)
+    of = mydb(step)
     later = [one.name for one in of.milestones[number:] if not one.lines]
     assert first_failure(step, solution_text(step, number), tmp_path) == next(iter(later), None)
 
@@ -112,5 +113,5 @@ def test_our_file_passes_up_to_the_next_milestone_that_needs_code(step, number, 
 @pytest.mark.long
 @pytest.mark.parametrize("step", range(1, 11), ids="step{}.".format)
 def test_file_of_the_step_before_stops_at_the_first_milestone_that_needs_code(step, tmp_path):
-    first = next(one.name for one in task(step).milestones if not one.lines)
+    first = next(one.name for one in mydb(step).milestones if not one.lines)
     assert first_failure(step, solution_text(step, 0), tmp_path) == first

@@ -7,9 +7,9 @@ from kvlab.course.engine.check_parts import Part
 from kvlab.course.engine.counterexample_text import counterexample_lines
 from kvlab.course.engine.run_checks import PartRunner, run_checks
 from kvlab.course.mydb.solutions import solution_text
-from kvlab.course.mydb.task import task
-from kvlab.course.verdict import CheckOutcome, PieceVerdict
-from kvlab.course.verdict_text import verdict_lines
+from kvlab.course.mydb.step import mydb
+from kvlab.course.verdict import CheckOutcome, MydbVerdict
+from kvlab.course.verdict_text import Layout, verdict_lines
 from kvlab.explain import violation as v
 from kvlab.explain.counterexample import NoteKind
 from kvlab.explain.events.event_list import MARKED_MAX
@@ -39,8 +39,8 @@ SLIPS = {
 
 def checked(chapter, name, edits, folder):
     piece = edited(chapter, edits, folder)
-    earlier = task(chapter).starter_text
-    (check,) = run_checks(task(chapter), piece, only=[name], earlier=earlier)
+    earlier = mydb(chapter).starter_text
+    (check,) = run_checks(mydb(chapter), piece, only=[name], previous_text=earlier)
     return check
 
 
@@ -61,7 +61,7 @@ def test_the_report_has_the_faulty_line(kind, tmp_path):
 
 def test_a_request_that_the_reader_forgot_to_change_is_in_the_report(tmp_path):
     unchanged = "answers = await self.each(self.replicas(key), self.fetch, key, need=1)"
-    assert unchanged in task(5).starter_text
+    assert unchanged in mydb(5).starter_text
     check = checked(
         5, "reads_the_newest", {"answers = await self.ask(R, self.fetch, key)": unchanged}, tmp_path
     )
@@ -72,8 +72,8 @@ def test_in_a_list_of_failures_the_check_stands_above_its_prints(tmp_path):
     check = checked(
         5, "reads_the_newest", {"max(answers.values())": "print(key) or min(answers.values())"}, tmp_path
     )
-    verdict = PieceVerdict("mydb-5", "", "", 1, (check,))
-    lines = [line for line, _ in verdict_lines(verdict, "", whole=True, brief=True)]
+    verdict = MydbVerdict("mydb-5", "", "", 1, (check,))
+    lines = [line for line, _ in verdict_lines(verdict, "", Layout(whole=True, brief=True))]
     assert lines[lines.index("Your code printed:") - 1] == f"Check: {check.rule}"
 
 
@@ -85,7 +85,7 @@ def test_a_fault_stays_in_a_report_that_has_no_room_for_all_lines(rows, tmp_path
 
 def test_a_list_of_failures_names_the_check_that_has_found_a_broken_promise(tmp_path):
     check = checked(5, "survives_the_fuzzer", {"": FAILED_FOR_UNKNOWN}, tmp_path)
-    lines = verdict_lines(PieceVerdict("mydb-5", "", "", 1, (check,)), "", whole=True, brief=True)
+    lines = verdict_lines(MydbVerdict("mydb-5", "", "", 1, (check,)), "", Layout(whole=True, brief=True))
     assert f"Check: {check.rule}" in " ".join(line for line, _ in lines)
 
 
@@ -129,7 +129,7 @@ def test_a_copy_that_stays_leads_to_the_line_that_deleted_its_key_elsewhere(slip
 
 
 def test_a_value_that_was_written_twice_leads_to_the_write_that_the_node_has_missed(tmp_path):
-    of, slip = task(9), "repr(self.store[key])"
+    of, slip = mydb(9), "repr(self.store[key])"
     (piece := tmp_path / of.piece).write_text(solution_text(9, 2).replace("repr(siblings)", slip))
     milestone = of.milestone("repairs_an_equal_value")
     check = PartRunner(of, piece, 1, of.starter_text).explained(Part(milestone.check, milestone.name, ""))
@@ -139,7 +139,7 @@ def test_a_value_that_was_written_twice_leads_to_the_write_that_the_node_has_mis
 
 
 def test_the_finale_begins_at_the_counter_that_a_new_disk_resets(tmp_path):
-    of = task(10)
+    of = mydb(10)
     (piece := tmp_path / of.piece).write_text(of.starter_text)
     first = of.milestones[0]
     check = PartRunner(of, piece, 1, of.starter_text).explained(Part(first.check, first.name, ""))
@@ -147,7 +147,7 @@ def test_the_finale_begins_at_the_counter_that_a_new_disk_resets(tmp_path):
 
 
 def test_the_headline_and_the_story_have_the_same_wait(tmp_path):
-    of = task(3)
+    of = mydb(3)
     (piece := tmp_path / of.piece).write_text(solution_text(3).replace("self.store[key] = value", "pass"))
     checks = (PartRunner(of, piece, 1).explained(Part(one.check, one.name, "")) for one in of.milestones)
     found = next(check for check in checks if not check.passed).failure.counterexample
@@ -190,9 +190,9 @@ def test_a_loop_that_only_sends_is_one_without_an_await(tmp_path):
     """The long start has the same time and node, but it isn't that loop."""
     start = "def __init__(self):\n        for number in range(3000):\n            self.last = number\n"
     edits = {"def __init__(self):\n": start, "            await self.sleep(ROUND_MS)\n": ""}
-    frugal = replace(task(7), steps=10_000_000)
+    frugal = replace(mydb(7), steps=10_000_000)
     (check,) = run_checks(
-        frugal, edited(7, edits, tmp_path), only=["knows_the_living"], earlier=frugal.starter_text
+        frugal, edited(7, edits, tmp_path), only=["knows_the_living"], previous_text=frugal.starter_text
     )
     found = check.failure.counterexample
     assert (check.outcome, found.violation.is_endless) == (CheckOutcome.ENDLESS, True)
@@ -298,7 +298,7 @@ def test_a_write_without_effect_is_shown_in_its_own_call(line, tmp_path):
 
 def test_prints_of_a_random_run_that_isnt_explained_have_their_line(tmp_path):
     piece = edited(2, {"while True:": "print('up')\n        while False:"}, tmp_path)
-    (check,) = run_checks(task(2), piece, only=["survives_the_fuzzer"], shrinks=False)
+    (check,) = run_checks(mydb(2), piece, only=["survives_the_fuzzer"], shrinks=False)
     line = piece.read_text().splitlines().index("        print('up')") + 1
     assert {(one.line, one.text) for one in check.failure.counterexample.printed.lines} == {(line, "up")}
 

@@ -8,10 +8,11 @@ from kvlab import stages
 from kvlab.course.mydb import check_thresholds
 from kvlab.course.mydb.declared_promises import lines_to_declare
 from kvlab.course.mydb.excerpts import changes, definitions
-from kvlab.course.mydb.task import EARLIER, task
+from kvlab.course.mydb.step import mydb
+from kvlab.course.mydb.task import EARLIER
 from kvlab.design.loader import declared
 
-TASKS = [task(chapter) for chapter in range(1, 11)]
+TASKS = [mydb(chapter) for chapter in range(1, 11)]
 each_task = pytest.mark.parametrize("of", TASKS, ids=lambda of: of.name)
 
 
@@ -38,7 +39,7 @@ def test_diff_has_only_what_differs_and_enough_lines_to_find_it():
 
 
 def test_last_tip_says_where_its_other_functions_come_from():
-    words = task(8).tips("stays_honest_between_tries")[-1].text.partition("\n")[0]
+    words = mydb(8).milestone_hints("stays_honest_between_tries")[-1].text.partition("\n")[0]
     assert words.endswith(
         "`suppress` is from Python's `contextlib`. We wrote `walk` and `alive` in an earlier step."
     )
@@ -47,14 +48,14 @@ def test_last_tip_says_where_its_other_functions_come_from():
 @pytest.mark.long
 @each_task
 def test_only_chapter_2_asks_for_a_line_that_declares_promises(of):
-    tips = [tip.text for milestone in of.milestones for tip in of.tips(milestone.name)]
+    tips = [tip.text for milestone in of.milestones for tip in of.milestone_hints(milestone.name)]
     asked = re.findall(r"(?:promises|survives) = ", " ".join([of.letter, of.after, *tips]))
-    assert bool(asked) == (of.step == 2)
+    assert bool(asked) == (of.number == 2)
 
 
 @pytest.mark.parametrize("step", [3, 5])
 def test_fuzzer_names_the_lines_that_a_chapters_file_lacks(step, tmp_path):
-    ours, file = task(step).solution_file.read_text(encoding="utf-8"), tmp_path / f"mydb_{step}.py"
+    ours, file = mydb(step).solution_file.read_text(encoding="utf-8"), tmp_path / f"mydb_{step}.py"
     file.write_text(re.sub(r"(promises|survives) = \[[^]]*\]", "pass", ours))
     lines = lines_to_declare(stages.find(declared(file)))
     assert lines[0] == 'promises = ["no-lost-writes", "read-your-writes"]'
@@ -63,12 +64,12 @@ def test_fuzzer_names_the_lines_that_a_chapters_file_lacks(step, tmp_path):
 
 
 def test_chapter_8_has_one_line_for_each_check():
-    numbers = [line.partition(".")[0] for line in task(8).letter.splitlines() if line[:1].isdigit()]
-    assert numbers == [str(number) for number in range(1, len(task(8).checks) + 1)]
+    numbers = [line.partition(".")[0] for line in mydb(8).letter.splitlines() if line[:1].isdigit()]
+    assert numbers == [str(number) for number in range(1, len(mydb(8).checks) + 1)]
 
 
 def test_a_slow_read_in_chapter_8_gets_a_tip_about_get():
-    *words, lines = (tip.text for tip in task(8).tips(EARLIER))
+    *words, lines = (tip.text for tip in mydb(8).milestone_hints(EARLIER))
     assert "`get`" in "".join(words)
     assert "async def get" in lines
 

@@ -7,7 +7,7 @@ from types import SimpleNamespace
 import pytest
 
 from kvlab.course.mydb.solutions import solution_text
-from kvlab.course.mydb.task import task
+from kvlab.course.mydb.step import mydb
 from tests.mydb.stuck import first_failure, replaced
 
 pytestmark = pytest.mark.long
@@ -111,7 +111,7 @@ def test_worked_examples_fit_our_file_with_plain_clocks(monkeypatch):
     names = {}
     exec(solution_text(6, 12), names)
     monkeypatch.setitem(sys.modules, "mydb_6", SimpleNamespace(**names))
-    given = runpy.run_path(str(task(6).path.with_name("test_mydb_6.py")))
+    given = runpy.run_path(str(mydb(6).path.with_name("test_mydb_6.py")))
     assert len(given["EXAMPLES"]) == 3
     for example in given["EXAMPLES"]:
         given["test_my_merge"](*example)

@@ -7,7 +7,7 @@ from types import SimpleNamespace
 import pytest
 
 from kvlab.course.mydb.solutions import solution_text
-from kvlab.course.mydb.task import task
+from kvlab.course.mydb.step import mydb
 from tests.helpers.seeds import sample
 from tests.mydb.stuck import first_failure, replaced
 
@@ -51,8 +51,8 @@ def test_receiver_may_count_the_heartbeats(tmp_path):
 
 
 def test_worked_examples_agree_with_our_file():
-    ours = runpy.run_path(str(task(7).solution_file))["Dynamo"]
-    for mine, heard, new in runpy.run_path(str(task(7).path.with_name("test_mydb_7.py")))["EXAMPLES"]:
+    ours = runpy.run_path(str(mydb(7).solution_file))["Dynamo"]
+    for mine, heard, new in runpy.run_path(str(mydb(7).path.with_name("test_mydb_7.py")))["EXAMPLES"]:
         node = SimpleNamespace(beats=dict(mine), heard={}, uptime=lambda: 1)
         asyncio.run(ours.hear(node, heard))
         assert (node.beats, node.heard.keys()) == (mine | new, new.keys())

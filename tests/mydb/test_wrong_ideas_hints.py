@@ -4,7 +4,7 @@ import pytest
 
 from kvlab.course.engine.run_checks import run_checks
 from kvlab.course.mydb.solutions import solution_text
-from kvlab.course.mydb.task import task
+from kvlab.course.mydb.step import mydb
 from tests.helpers.seeds import sample
 from tests.mydb.paper_hints import REPAIRS_ONLY_REPLICAS, TABLE, paper_text
 from tests.mydb.stuck import first_failure, replaced
@@ -50,8 +50,8 @@ IN_A_TABLE = [
 
 
 def checks_of(step, text, folder, only=None):
-    (piece := folder / task(step).piece).write_text(text, encoding="utf-8")
-    return [*run_checks(task(step), piece, only=only)]
+    (piece := folder / mydb(step).piece).write_text(text, encoding="utf-8")
+    return [*run_checks(mydb(step), piece, only=only)]
 
 
 @pytest.mark.sweep

@@ -4,10 +4,9 @@ import runpy
 
 import pytest
 
-from kvlab.course.engine.check_parts import parts_of
 from kvlab.course.engine.run_checks import PartRunner
 from kvlab.course.mydb.solutions import solution_text
-from kvlab.course.mydb.task import task
+from kvlab.course.mydb.step import mydb
 from kvlab.script.parse import parse
 from tests.helpers.seeds import sample
 from tests.mydb.stuck import first_failure, replaced
@@ -65,10 +64,10 @@ def tree(children, levels):
 
 
 def result(milestone, text, folder):
-    of = task(9)
+    of = mydb(9)
     (piece := folder / of.piece).write_text(text, encoding="utf-8")
     return PartRunner(of, piece, seed=1).run(
-        next(part for part in parts_of(of) if part.milestone == milestone)
+        next(part for part in of.check_parts() if part.milestone == milestone)
     )
 
 
@@ -108,7 +107,7 @@ def test_bars_say_which_repair_was_of_a_missing_cart(tmp_path):
 
 
 def test_worked_examples_agree_with_our_file():
-    ours = object.__new__(runpy.run_path(str(task(9).solution_file))["Dynamo"])
+    ours = object.__new__(runpy.run_path(str(mydb(9).solution_file))["Dynamo"])
 
     def root(bucket):
         paths = {}
@@ -116,7 +115,7 @@ def test_worked_examples_agree_with_our_file():
             ours.rehash(paths, "/", key, siblings)
         return paths[""]
 
-    for one, other, are_equal in runpy.run_path(str(task(9).path.with_name("test_mydb_9.py")))["EXAMPLES"]:
+    for one, other, are_equal in runpy.run_path(str(mydb(9).path.with_name("test_mydb_9.py")))["EXAMPLES"]:
         assert (root(one) == root(other)) == are_equal
 
 

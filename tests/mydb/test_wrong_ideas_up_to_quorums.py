@@ -4,7 +4,7 @@ import pytest
 
 from kvlab.course.engine.run_checks import run_checks
 from kvlab.course.mydb.solutions import solution_text
-from kvlab.course.mydb.task import task
+from kvlab.course.mydb.step import mydb
 from tests.mydb import edits as e
 from tests.mydb.stuck import first_failure
 
@@ -139,14 +139,14 @@ def test_wrong_idea_first_fails_at_its_milestone(step, milestone, edits, tmp_pat
 
 
 def test_report_of_a_tie_names_no_winner(tmp_path):
-    (check,) = run_checks(task(5), e.edited(5, e.TIE_KEEPS_MINE, tmp_path), only=["agrees_on_a_tie"])
+    (check,) = run_checks(mydb(5), e.edited(5, e.TIE_KEEPS_MINE, tmp_path), only=["agrees_on_a_tie"])
     assert check.failure.got == "n2 has 'milk' in store['cart:42'], but n5 has 'eggs'"
     assert check.failure.scenario.endswith("check convergence\n")
 
 
 def test_counter_in_place_of_a_timestamp_fails_where_it_is_written(tmp_path):
     name = "finds_the_newer_answer"
-    number = [one.name for one in task(5).milestones].index(name) + 1
+    number = [one.name for one in mydb(5).milestones].index(name) + 1
     assert first_failure(5, solution_text(5, number) + COUNTS_ITS_OWN_WRITES, tmp_path) == name
 
 

@@ -4,18 +4,18 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from kvlab.course.exercise_interface import ProjectExercise
 from kvlab.course.projects.project import Project
-from kvlab.course.runner.project_checker import Grading
-from kvlab.course.verdict import PieceVerdict
+from kvlab.course.runner.job import CheckOptions
+from kvlab.course.runner.project_checker import DesignChecker
+from kvlab.course.verdict import Verdict
 from kvlab.script.parse import parse
 from kvlab.script.run import config_of, run_scenario
 from kvlab.world.sim import SimWorld
 
 
-def graded(project: Project, piece: Path, seed: int = 1) -> PieceVerdict:
+def graded(project: Project, piece: Path, seed: int = 1) -> Verdict:
     """Run all checks. Naming them leaves out the design's figures, which are no part of a grade."""
-    return Grading(ProjectExercise(project.name, project), piece, seed, only=project.check_names).verdict()
+    return DesignChecker(project, piece, CheckOptions(seed=seed, only=project.check_names)).verdict()
 
 
 def fails_again(text: str) -> bool:

@@ -5,7 +5,8 @@ from __future__ import annotations
 from pathlib import Path
 
 from kvlab.course.engine.run_checks import run_checks
-from kvlab.course.projects.project import CheckKind, Project, find
+from kvlab.course.projects.project import Project, find
+from kvlab.course.projects.project_file import CheckKind
 from kvlab.course.verdict import Check, Failure
 from kvlab.explain import violation as v
 from tests.projects.designs import design

@@ -12,7 +12,8 @@ import kvlab
 from kvlab.course.engine.run_checks import run_checks
 from kvlab.course.projects import budget_checks, scripted_checks
 from kvlab.course.projects.metrics import figures
-from kvlab.course.projects.project import CheckKind, CheckSpec, Project, find
+from kvlab.course.projects.project import Project, find
+from kvlab.course.projects.project_file import CheckKind, ProjectCheck
 from kvlab.course.verdict import CheckOutcome, Failure
 from kvlab.design.examples import EXAMPLES, example
 from kvlab.errors import UserError
@@ -109,7 +110,7 @@ def test_one_mistake_fails_its_check(
 def test_interrupted_design_shows_its_mistake(
     tmp_path: Path, project: Project, node: str, old: str, new: str, trial: CheckKind
 ) -> None:
-    alone = replace(project, checks=(CheckSpec("alone", "", trial),))
+    alone = replace(project, checks=(ProjectCheck("alone", "", trial=trial),))
     assert_violation(failure(alone, changed(tmp_path, node, old, new), "alone"), NOT_LINEARIZABLE)
 
 
@@ -250,7 +251,7 @@ def test_file_that_is_no_node_is_a_problem(tmp_path: Path) -> None:
     assert (found.problem.line, found.problem.code, found.score) == (2, "if True", 0)
     with pytest.raises(UserError, match="there is no file"):
         graded(BIG, tmp_path / "none.py")
-    with pytest.raises(UserError, match="too-big has no check nope"):
+    with pytest.raises(UserError, match="there is no check nope"):
         run_checks(BIG, piece, only=["nope"])
 
 

@@ -1,8 +1,9 @@
 import pytest
 
-from kvlab.course.exercise_interface import exercise
+from kvlab.course.catalog import find_exercise
 from kvlab.course.projects.project import find
-from kvlab.course.runner.project_checker import Grading
+from kvlab.course.runner.job import CheckOptions
+from kvlab.course.runner.project_checker import DesignChecker
 from tests.projects.designs import design
 
 
@@ -10,10 +11,10 @@ from tests.projects.designs import design
 def test_a_save_during_the_checks_does_not_change_what_they_judge(tmp_path):
     (piece := tmp_path / "always_open.py").write_bytes(design("gossip").read_bytes())
     project = find("always-open")
-    verdict = Grading(
-        exercise("always-open"),
+    verdict = DesignChecker(
+        find_exercise("always-open"),
         piece,
-        only=project.check_names[:2],
+        CheckOptions(only=project.check_names[:2]),
         on_status=lambda _: piece.write_text("async def half_typed("),
     ).verdict()
     assert (verdict.problem, [check.passed for check in verdict.checks]) == (None, [True, True])

@@ -10,11 +10,12 @@ import msgspec
 import pytest
 
 from kvlab.course import verdict_json
-from kvlab.course.exercise_interface import exercise
+from kvlab.course.catalog import find_exercise
 from kvlab.course.runner.child_process import check_piece
-from kvlab.course.runner.project_checker import Grading
-from kvlab.course.verdict import CheckOutcome, Failure, PieceVerdict
-from kvlab.course.verdict_text import ROWS, verdict_lines
+from kvlab.course.runner.job import CheckOptions
+from kvlab.course.runner.project_checker import DesignChecker
+from kvlab.course.verdict import CheckOutcome, Failure, Verdict
+from kvlab.course.verdict_text import ROWS, Layout, verdict_lines
 from kvlab.explain.violation import Crash, TooSlow
 from kvlab.grade.output.feedback import report
 from kvlab.usercode.loop_guard import Endless
@@ -27,20 +28,20 @@ pytestmark = pytest.mark.long
 SCRIPTED, RANDOM = "shares", "serves_many_at_once"
 
 
-def graded(folder: Path, text: str, *only: str) -> PieceVerdict:
+def graded(folder: Path, text: str, *only: str) -> Verdict:
     (piece := folder / "mine.py").write_text(text, encoding="utf-8")
-    return Grading(exercise("too-big"), piece, only=only, whole=False).verdict()
+    return DesignChecker(find_exercise("too-big"), piece, CheckOptions(only=only, run_all=False)).verdict()
 
 
-def first(verdict: PieceVerdict) -> Failure:
+def first(verdict: Verdict) -> Failure:
     assert verdict.first is not None
     assert verdict.first.failure is not None
     return verdict.first.failure
 
 
-def screen(verdict: PieceVerdict, *, whole: bool = False) -> list[str]:
+def screen(verdict: Verdict, *, whole: bool = False) -> list[str]:
     again = f"kvlab check {verdict.chapter}"
-    return [line for line, _ in verdict_lines(verdict, again, whole=whole, columns=80)]
+    return [line for line, _ in verdict_lines(verdict, again, Layout(whole=whole, columns=80))]
 
 
 def words(lines: list[str]) -> str:
@@ -70,7 +71,7 @@ def test_only_the_first_failure_is_explained(tmp_path: Path) -> None:
 
 def test_slow_answer_is_explained_though_no_line_fails(tmp_path: Path) -> None:
     slow = ALONE.replace("self.store[key] =", "await self.sleep(self.wait_ms)\n        self.store[key] =")
-    slow += f"\n    wait_ms = {exercise('too-big').project.answer_ms + 5}\n"
+    slow += f"\n    wait_ms = {find_exercise('too-big').answer_ms + 5}\n"
     found = first(graded(tmp_path, slow, "answers"))
     assert_violation(found, like(TooSlow, request="put"))
     assert "hears ok" in found.counterexample.events[-1].text
@@ -112,7 +113,7 @@ def test_failure_fits_on_a_screen_below_its_long_prints(tmp_path: Path, name: st
     (piece := tmp_path / "mine.py").write_text(
         text.replace(head, f"{head}\n        print('x' * 200)"), "utf-8"
     )
-    lines = screen(check_piece(exercise(project), piece, only=[check]))
+    lines = screen(check_piece(find_exercise(project), piece, CheckOptions(only=[check])))
     end_of_prints = lines.index("")
     prints, rest = lines[:end_of_prints], lines[end_of_prints + 1 :]
     assert prints[-1].endswith(f": {'x' * 200}")

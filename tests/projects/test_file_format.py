@@ -7,18 +7,13 @@ from pathlib import Path
 
 import pytest
 
-from kvlab.course.engine.run_checks import TRIALS, run_checks
+from kvlab.course.catalog import our_projects
+from kvlab.course.engine.run_checks import run_checks
 from kvlab.course.projects.attacks.schema import AttackSpec
-from kvlab.course.projects.project import (
-    CASES,
-    NUMBERS,
-    CheckKind,
-    CheckSpec,
-    Project,
-    Written,
-    find,
-    projects,
-)
+from kvlab.course.projects.project import Project, find
+from kvlab.course.projects.project_file import NUMBERS, CheckKind, ProjectCheck, ProjectFile
+from kvlab.course.projects.registry import CASES
+from kvlab.course.projects.run_trials import TRIALS
 from kvlab.errors import UserError
 from kvlab.explain.violation import TooSlow
 from tests.projects.designs import design
@@ -40,7 +35,7 @@ def copy(folder: Path, old: str = "", new: str = "") -> Path:
     return path
 
 
-@pytest.mark.parametrize("project", projects().values(), ids=projects())
+@pytest.mark.parametrize("project", our_projects().values(), ids=our_projects())
 def test_letter_has_each_number_that_a_check_demands(project: Project) -> None:
     letter = re.search(r'letter = """(.*?)"""', project.path.read_text(encoding="utf-8"), re.DOTALL)
     assert letter is not None
@@ -54,11 +49,16 @@ def test_letter_has_each_number_that_a_check_demands(project: Project) -> None:
 
 @pytest.mark.long
 def test_each_trial_is_in_a_project_and_in_the_manual() -> None:
-    checks = [check for name in (*projects(), *CASES) for check in find(name).checks]
+    checks = [check for name in (*our_projects(), *CASES) for check in find(name).checks]
     assert {trial for check in checks for trial in (check.trial, *check.also)} == {*CheckKind}
     assert {*TRIALS, CheckKind.RANDOM} == set(CheckKind)
     manual = (Path(__file__).parents[2] / "docs" / "own-project.md").read_text(encoding="utf-8")
-    names = [*CheckKind, *Written.__struct_fields__, *CheckSpec.__struct_fields__, *AttackSpec.__struct_fields__]
+    names = [
+        *CheckKind,
+        *ProjectFile.__struct_fields__,
+        *ProjectCheck.__struct_fields__,
+        *AttackSpec.__struct_fields__,
+    ]
     assert [name for name in names if not re.search(rf"`(\[\[)?{name}(\]\])?`", manual)] == []
 
 
@@ -143,7 +143,7 @@ def test_one_server_of_an_open_shop_must_stay(tmp_path: Path) -> None:
 def test_file_that_is_no_project_is_refused(tmp_path: Path) -> None:
     with pytest.raises(UserError, match=r"isn't valid TOML: .*line 9"):
         find(copy(tmp_path, "nodes = 5", "nodes = five"))
-    with pytest.raises(UserError, match=r"mine\.toml: `title` is missing"):
+    with pytest.raises(UserError, match=r"mine\.toml: `promises` is missing"):
         find(copy(tmp_path, TEXT, ""))
     with pytest.raises(UserError, match=r"can't read .*none\.toml"):
         find(tmp_path / "none.toml")

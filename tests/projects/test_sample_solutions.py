@@ -7,9 +7,11 @@ from pathlib import Path
 import pytest
 
 import kvlab
+from kvlab.course.catalog import our_projects
 from kvlab.course.engine.run_checks import run_checks
-from kvlab.course.projects.project import CheckKind, find, projects
-from kvlab.course.verdict import CheckOutcome, PieceVerdict
+from kvlab.course.projects.project import find
+from kvlab.course.projects.project_file import CheckKind
+from kvlab.course.verdict import CheckOutcome, Verdict
 from kvlab.design.examples import EXAMPLES, example
 from kvlab.usercode.load_file import PieceError
 from tests.helpers.seeds import FIRST, each_seed, sample
@@ -55,10 +57,10 @@ def _nothing_shared():
 
 
 def pairs(nodes: dict[str, tuple[str, ...]]) -> list[tuple[str, str]]:
-    return [(project, node) for project in projects() for node in nodes[project]]
+    return [(project, node) for project in our_projects() for node in nodes[project]]
 
 
-def grade(project: str, piece: Path, seed: int) -> PieceVerdict:
+def grade(project: str, piece: Path, seed: int) -> Verdict:
     found = graded(find(project), piece, seed)
     assert found.is_grade, found.ours
     return found
@@ -86,9 +88,9 @@ def test_half_right_node_gets_between_one_and_two_thirds(project: str, node: str
 
 @each_seed(3)
 @pytest.mark.parametrize("node", sample(OTHERS, 2))
-@pytest.mark.parametrize("project", projects())
+@pytest.mark.parametrize("project", our_projects())
 def test_each_lazy_node_and_each_example_fails_at_its_check(project: str, node: str, seed: int) -> None:
-    expected = dict(zip(projects(), FAILS_FIRST[node], strict=True))[project]
+    expected = dict(zip(our_projects(), FAILS_FIRST[node], strict=True))[project]
     if expected == NO_CAS:
         with pytest.raises(PieceError, match=NO_CAS):
             run_checks(find(project), OTHERS[node], seed)

@@ -5,8 +5,8 @@ from itertools import islice
 import pytest
 
 from kvlab.course.engine.check_parts import SLOW_STEPS, slowest
+from kvlab.course.engine.requirements import STRETCHES, WAIT_STEPS
 from kvlab.course.engine.step_budget import BATCH_MAX, METER, run_counted
-from kvlab.course.projects.project import STRETCHES, WAIT_STEPS
 from kvlab.course.verdict import Hotspot
 from kvlab.usercode.load_file import PieceFailed
 

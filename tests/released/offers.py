@@ -214,12 +214,12 @@ def _settings(kind, path):
 
 def projects():
     """Yield what a project's file can say, and the pieces and checks of our projects, cases and mydb."""
-    module = import_module("kvlab.course.projects.project")
-    yield from _settings(types.type_info(module.Written), "project")
+    module = import_module("kvlab.course.projects.project_file")
+    yield from _settings(types.type_info(module.ProjectFile), "project")
     for trial, faults in module.FAULTS.items():
         yield from (f"trial {trial} takes {fault}" for fault in faults)
     released = import_module("kvlab.course.released_files").released
-    ours = import_module("kvlab.course.exercise_interface")
+    ours = import_module("kvlab.course.catalog")
     for name, exercise in (ours.our_projects() | ours.our_cases() | ours.our_mydb()).items():
         yield f"{name} {exercise.piece}"
         renamed = [old for old, new in released(exercise).checks.items() if new in exercise.check_names]
@@ -236,7 +236,7 @@ def levels():
 def links():
     """Yield the address of a won game of each level."""
     level_of = import_module("kvlab.game.level").level_of
-    for key, of in import_module("kvlab.course.exercise_interface").exercises().items():
+    for key, of in import_module("kvlab.course.catalog").exercises().items():
         for ending in ("", "b") if of.has_level else ():
             with contextlib.suppress(import_module("kvlab.errors").UserError):  # it has no second level
                 moves = level_of(of, second=bool(ending)).solution

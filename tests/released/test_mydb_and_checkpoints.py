@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from kvlab.course.exercise_interface import exercise
+from kvlab.course.catalog import find_exercise
 from kvlab.game.level import level_of
 from kvlab.lab.game.checkpoints import Checkpoints
 from kvlab.web.game import Game
@@ -111,7 +111,7 @@ def test_teachers_case_is_fit_for_a_class_and_its_cast_has_its_seed(monkeypatch)
 
 def test_teachers_level_has_its_skew_and_its_extra_power():
     unpack("teacher")
-    level = level_of(exercise(str(Path("teacher/hasty.toml").resolve())))
+    level = level_of(find_exercise(str(Path("teacher/hasty.toml").resolve())))
     [[extra]] = [one.extras for one in level.defense.rounds]
     assert extra.power == THEN["teacher"]["power"]
     assert extra.may.skew.nodes == level.may.skew.nodes == ("n1",)

@@ -15,10 +15,10 @@ from kvlab.cli import main
 from kvlab.course.pieces import loader
 from kvlab.course.progress import user_state
 from kvlab.course.released_files import given_files, is_older, released
-from kvlab.course.runner.child_process import run
 from kvlab.course.workspace import Workspace
 from kvlab.lab.app import LabApp
 from tests.helpers.archives import AS_DATA
+from tests.helpers.grader import run_grader
 from tests.lab.pilot import lab, shows, sim, until
 
 HERE = Path(__file__).parent
@@ -77,7 +77,7 @@ def test_solved_piece_has_all_points(number: int, tmp_path: Path) -> None:
     found = [path for path in found if path.exists()]  # chapter 10 came with 61bfbb8
     solution = chapter.file("solution.py").read_bytes()  # another test grades this one
     files = list({text: str(path) for path in found if (text := path.read_bytes()) != solution}.values())
-    answer = run({"chapter": number, "pieces": files, "small": False}, limit_s=120)
+    answer = run_grader(number, files)
     assert not answer.stderr
     for verdict in answer.verdicts:
         assert verdict.problem is None

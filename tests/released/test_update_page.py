@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from kvlab.course.exercise_interface import our_cases
+from kvlab.course.catalog import our_cases
 from kvlab.game.level.load import level_of
 from kvlab.game.saved.verify import won_in
 from kvlab.script.parse import survey
@@ -37,7 +37,7 @@ def test_page_lists_each_level_that_has_become_a_second_one():
 
 
 def test_game_page_has_the_exit_codes_of_a_saved_win():
-    shutil.copy(our_cases()["two-disks"].project.starter_file, ".")
+    shutil.copy(our_cases()["two-disks"].starter_file, ".")
     of_a_case, of_a_chapter = (kvlab(f"run {key}.scenario --world sim").exit_code for key in ("two-disks", 5))
     page = (HERE.parents[1] / "docs/game.md").read_text(encoding="utf-8")
     assert f"The second command exits with {of_a_case} if it does" in page

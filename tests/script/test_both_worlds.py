@@ -16,7 +16,7 @@ import kvlab
 from kvlab import scorecard
 from kvlab.cli import main
 from kvlab.cli.options import config_of
-from kvlab.course.exercise_interface import our_projects
+from kvlab.course.catalog import our_projects
 from kvlab.design.loader import declared
 from kvlab.fuzz.search import hurried
 from kvlab.lab.defaults import default_config
@@ -63,7 +63,7 @@ def test_call_of_a_design_waits_200_ms_wherever_it_is_tried_out(mine: Path) -> N
         "site": config_for(mine, None),
     }
     assert {name: config.timeout_ms for name, config in configs.items()} == dict.fromkeys(configs, 200)
-    assert {one.project.timeout_ms for one in our_projects().values()} == {200}
+    assert {one.timeout_ms for one in our_projects().values()} == {200}
 
 
 @pytest.mark.parametrize(("options", "ms"), [([], 200), (["--timeout", "500"], 500)])

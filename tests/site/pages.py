@@ -4,7 +4,7 @@ import re
 from pathlib import Path
 
 from kvlab.course.chapters import chapters
-from kvlab.course.projects.project import CASES
+from kvlab.course.projects.registry import CASES
 
 ROOT = Path(__file__).parents[2]
 NAV = re.findall(r"^ +- .*?([\w/-]+)\.md$", (ROOT / "mkdocs.yml").read_text(encoding="utf-8"), re.MULTILINE)

@@ -14,7 +14,7 @@ import pytest
 from playwright.sync_api import Browser, Page, expect
 
 from kvlab.copies import Actor, Context, Dot
-from kvlab.course.exercise_interface import exercise
+from kvlab.course.catalog import find_exercise
 from kvlab.course.verdict import Key
 from kvlab.facts.version_clocks import Clocked, count_text, gap_legend
 from kvlab.game.controller import GameController
@@ -42,7 +42,7 @@ OUT_OF_REACH = """() => [...document.querySelectorAll(".kv-game-picture button")
 @cache
 def views(key: Key) -> list[Any]:
     """Return the first view of a level, and the one after each move of its solution."""
-    level = level_of(exercise(key))
+    level = level_of(find_exercise(key))
     play = GameController(level)
     found = [play.view()]
     for line in level.solution:
@@ -183,7 +183,7 @@ def test_sketch_that_gives_way_to_a_long_text_stays_readable(number: int, phone:
 def test_last_tip_leaves_room_for_the_rule(number: int, phone: Page) -> None:
     first = views(number)[0]
     show(phone, views(number)[-1])  # forgets the room for another level's moves
-    show(phone, first | {"hint": f"Tip 3 of 3: {level_of(exercise(number)).hints[-1]}"})
+    show(phone, first | {"hint": f"Tip 3 of 3: {level_of(find_exercise(number)).hints[-1]}"})
     expect(phone.locator(".kv-game-hint")).to_be_visible()
     assert phone.locator(".kv-scene").evaluate("scene => scene.scrollHeight - scene.clientHeight") <= 1
 

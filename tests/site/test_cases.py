@@ -4,7 +4,7 @@ import pytest
 from playwright.sync_api import expect
 
 from kvlab.course import workspace_zip
-from kvlab.course.exercise_interface import our_cases
+from kvlab.course.catalog import our_cases
 from tests.cases.repairs import RIGHT, repaired
 from tests.lab.game.playing import solution
 from tests.site.exercise_page import PATIENCE_MS, button, says, traced, write

@@ -5,7 +5,7 @@ import re
 import pytest
 from playwright.sync_api import expect
 
-from kvlab.course.mydb.task import task
+from kvlab.course.mydb.step import mydb
 from tests.site.exercise_page import (
     PATIENCE_MS,
     button,
@@ -22,7 +22,7 @@ from tests.site.text_size import too_small
 from tests.site.visit import visit
 
 LONG = "x" * 3000 + "<u>end</u>"
-RIGHT = task(5).solution_file.read_text(encoding="utf-8")
+RIGHT = mydb(5).solution_file.read_text(encoding="utf-8")
 NEWEST = "newest = max(answers.values())"
 WRONG = RIGHT.replace(NEWEST, f"print({LONG!r})\n        newest = min(answers.values())")
 WORDS_MAX = 60
@@ -77,7 +77,7 @@ def test_first_screen_of_a_late_chapter_has_the_situation_its_faults_and_eight_v
     page = context.new_page()
     page.goto("exercises/?chapter=mydb-8")
     says(page, "Ready")
-    right = task(8).solution_file.read_text(encoding="utf-8")
+    right = mydb(8).solution_file.read_text(encoding="utf-8")
     fail(page, text=right.replace("await self.call(peer, self.keep,", "self.send(peer, self.keep,"))
     assert 0 < page.locator(".kv-editor .kv-inline-value").count() <= 8
     for part in page.locator(".kv-run-situation:not(:empty)"), *values(page).all():

@@ -2,10 +2,11 @@
 
 from playwright.sync_api import Page, expect
 
-from kvlab.design.examples import AFTER_CHAPTER, example
+from kvlab.course.mydb.registry import SOLUTION_NAMES
+from kvlab.design.examples import example
 from tests.site.exercise_page import PATIENCE_MS, button, open_page, write
 
-RING = example(AFTER_CHAPTER[4]).read_text(encoding="utf-8")
+RING = example(SOLUTION_NAMES[4]).read_text(encoding="utf-8")
 MARKUP = "<img src=x>"
 KEEP = "async (text) => (await import('../live/work.js')).keep('mydb-9', { text })"
 

@@ -5,6 +5,7 @@ import json
 
 import pytest
 
+from kvlab.web.publish.bundle.eager_imports import files_loaded_by
 from kvlab.web.publish.bundle.pack import FOR_FIGURES, files_of
 from tests.site.visit import ask
 
@@ -54,3 +55,13 @@ def test_lesson_gets_no_module_of_the_course_that_it_cannot_import():
             waiting += [module.rpartition(".")[0], *imports_of(packed.pop(module))]
     unused = [module for module in packed if module.startswith(ONLY_IF_IMPORTED)]
     assert not unused, "add these to ONLY_TO_WORK in pack.py"
+
+
+def test_only_imports_at_the_top_of_a_file_load_a_module():
+    sources = {
+        "shop/__init__.py": b"",
+        "shop/game.py": b"from shop import rules\nif TYPING: import shop.types\ndef f(): import shop.late",
+        "shop/rules.py": b"import json, shop.game\nfrom shop.goals import win",
+        **dict.fromkeys(("shop/goals.py", "shop/types.py", "shop/late.py"), b""),
+    }
+    assert set(sources) - files_loaded_by(["shop.game"], sources) == {"shop/types.py", "shop/late.py"}

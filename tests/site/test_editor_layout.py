@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import Locator, Page, expect
 
-from kvlab.course.exercise_interface import mydb
+from kvlab.course.mydb.step import mydb
 from tests.projects.alone import ALONE
 from tests.site.exercise_page import PATIENCE_MS, button, open_page, traced, write, written
 from tests.site.pages import CHECK

@@ -6,8 +6,8 @@ import pytest
 from playwright.sync_api import expect
 
 from kvlab.course import workspace_zip
-from kvlab.course.exercise_interface import mydb
 from kvlab.course.mydb.solutions import solution_text
+from kvlab.course.mydb.step import mydb
 from tests.site.exercise_page import (
     PATIENCE_MS,
     button,
@@ -69,7 +69,7 @@ def test_reader_watches_the_bad_day_and_gets_tips_for_the_milestone_that_fails(p
     expect(button(page, "n1 now has: carts: gone")).to_be_visible()
     button(page, "Tip").click()
     expect(page.locator(".kv-hints h2")).to_have_count(1, timeout=PATIENCE_MS)
-    assert f"mydb-1 hint {mydb(1).project.bad_day}=1" in page.evaluate("localStorage['kvlab-progress']")
+    assert f"mydb-1 hint {mydb(1).bad_day}=1" in page.evaluate("localStorage['kvlab-progress']")
     write(page, FORGETFUL.replace("self.carts = {}", "print('<b>up')").replace("carts", "store"))
     button(page, "Check").click()
     says(page, "Milestone 4 of 9 is next")

@@ -7,8 +7,9 @@ from itertools import pairwise, product
 import pytest
 from playwright.sync_api import expect
 
+from kvlab.course.catalog import our_cases
 from kvlab.course.curriculum import FINALE, Step, Stop, path, way
-from kvlab.course.exercise_interface import mydb, our_cases
+from kvlab.course.mydb.step import mydb
 from kvlab.course.progress.file import done_in
 from kvlab.course.workspace_zip import unpack
 from kvlab.lab.progress.reader_progress import Reader
@@ -104,7 +105,7 @@ def test_reader_does_the_steps_of_chapter_1_and_goes_on_in_a_terminal(phone, tmp
     follow(page, "Write the code")
     says(page, "Ready")
     is_at(page, build)
-    write(page, solution := mydb(1).project.solution_file.read_text())
+    write(page, solution := mydb(1).solution_file.read_text())
     button(page, "Check").click()
     expect(page.locator(".kv-next")).to_contain_text(f"{build.title} is done.", timeout=PATIENCE_MS)
     expect(page.locator("kv-exercise .kv-main:visible")).to_have_text([f"Next: {repair.name}"])

@@ -7,7 +7,7 @@ from pathlib import Path
 from playwright.sync_api import Page, expect
 
 from kvlab.course import workspace_zip
-from kvlab.course.exercise_interface import exercise
+from kvlab.course.catalog import find_exercise
 from tests.projects.alone import ALONE
 from tests.site.exercise_page import button, marked_lines, says, traced, write
 
@@ -28,5 +28,5 @@ def test_reader_goes_from_the_letter_to_a_failure_and_downloads_the_design(
     with page.expect_download() as download:
         button(page, "Download my work").click()
     mine = workspace_zip.unpack(download.value.path(), tmp_path / "kv")
-    assert mine.piece(exercise("too-big")).read_text() == ALONE
+    assert mine.piece(find_exercise("too-big")).read_text() == ALONE
     assert mine.hints_seen("too-big") == 1

@@ -6,7 +6,7 @@ import pytest
 from playwright.sync_api import expect
 
 from kvlab.course.mydb.solutions import solution_text
-from kvlab.course.mydb.task import task
+from kvlab.course.mydb.step import mydb
 from tests.site.exercise_page import (
     CAN_INTERRUPT,
     PATIENCE_MS,
@@ -21,7 +21,7 @@ from tests.site.exercise_page import (
 from tests.site.visit import visit
 
 RIGHT = solution_text(3)
-TOTAL = len([milestone for milestone in task(3).milestones if milestone.check])
+TOTAL = len([milestone for milestone in mydb(3).milestones if milestone.check])
 FAILS = re.compile(rf"^Milestone \d of {TOTAL} fails")
 GET = "async def get(self, key):"
 CRASHES = RIGHT.replace(GET, f"{GET}\n        1 / 0")

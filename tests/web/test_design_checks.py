@@ -4,8 +4,8 @@ import itertools
 
 import pytest
 
+from kvlab.course.catalog import find_exercise
 from kvlab.course.engine import status_text
-from kvlab.course.exercise_interface import exercise
 from kvlab.course.mydb.solutions import solution_text
 from kvlab.web.publish.check_plan import parts_for_page
 from tests.projects.alone import ALONE
@@ -23,7 +23,7 @@ def worker(tmp_path):
 def results_of(workers, chapter, text):
     """Let the workers take turns, up to the first failure."""
     results = {}
-    for worker, part in zip(itertools.cycle(workers), parts_for_page(exercise(chapter).project)):
+    for worker, part in zip(itertools.cycle(workers), parts_for_page(find_exercise(chapter))):
         result = worker.ask("run_part", chapter, text, part=part["name"])
         results[part["name"]] = result["check"]
         if not result["passed"]:
@@ -81,7 +81,7 @@ def test_check_or_trace_that_is_interrupted_has_no_answer_and_leaves_nothing_beh
 
 def test_page_hears_how_far_the_fuzzer_is(worker, monkeypatch):
     monkeypatch.setattr("kvlab.course.engine.part_executor.NEWS_S", 0)
-    part = max(parts_for_page(exercise("mydb-3").project), key=lambda part: part["runs"])
+    part = max(parts_for_page(find_exercise("mydb-3")), key=lambda part: part["runs"])
     worker.ask("run_part", "mydb-3", solution_text(3), part=part["name"])
     assert 0 < worker.told[-1]["runs"] <= part["runs"]
 

@@ -7,7 +7,7 @@ from functools import partial
 
 import pytest
 
-from kvlab.course.exercise_interface import exercise
+from kvlab.course.catalog import find_exercise
 from kvlab.course.pieces import loader
 from kvlab.errors import UserError
 from kvlab.game.level import level_of
@@ -110,7 +110,7 @@ def test_link_with_other_moves_than_the_levels_is_refused_and_the_level_begins(m
 
 @pytest.mark.long
 def test_a_repair_runs_only_when_the_player_chooses_it_and_never_for_a_link():
-    moves = level_of(exercise("stale-cache")).solution
+    moves = level_of(find_exercise("stale-cache")).solution
     opened = ask("open", number="stale-cache", moves=moves, shared=True, repair="1 / 0")["view"]
     assert (opened["whose"], opened["notice"]) == ("the original", "")
     assert "ZeroDivisionError" in ask("choose", offer="mine")["view"]["notice"]
@@ -119,7 +119,7 @@ def test_a_repair_runs_only_when_the_player_chooses_it_and_never_for_a_link():
 
 @pytest.mark.long
 def test_a_win_against_a_repair_is_stored_only_once_it_also_beats_the_starter():
-    case = exercise("stale-cache")
+    case = find_exercise("stale-cache")
     ask("open", number=case.key, repair=case.starter_text + "# mine\n", choices=["mine"])
     *_, last = [ask("choose", offer=line) for line in level_of(case).solution]
     assert (last["view"]["phase"], last["win"], last["moves"], last["is_on_repair"]) == ("won", "", [], True)
@@ -139,7 +139,7 @@ def test_a_new_python_catches_up_in_the_middle_of_a_search():
 
 @pytest.mark.long
 def test_a_case_begins_with_the_film_of_an_attack():
-    text = exercise("stale-cache").starter_text + "# mine\n"
+    text = find_exercise("stale-cache").starter_text + "# mine\n"
     assert "Our attack" in ask("open", number="stale-cache", repair=text, attack=True)["view"]["banner"]
     assert ask("choose", offer="last")["view"]["phase"] == "failed"
 

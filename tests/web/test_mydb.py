@@ -6,9 +6,9 @@ import shutil
 import pytest
 
 from kvlab.course import workspace
-from kvlab.course.exercise_interface import exercise, mydb
+from kvlab.course.catalog import find_exercise
 from kvlab.course.mydb.solutions import solution_text
-from kvlab.course.mydb.task import task
+from kvlab.course.mydb.step import mydb
 from kvlab.course.progress import starting_file
 from kvlab.web.exercises import Exercises
 from kvlab.web.publish.mydb_tasks import task_for_page
@@ -32,7 +32,7 @@ def run_of(answer):
 def test_bad_day_says_how_it_ends_on_this_file(worker):
     failed, passed = (worker.ask("bad_day", "mydb-1", text) for text in (FORGETFUL, solution_text(1)))
     assert ("doesn't survive" in failed["said"], run_of(failed)["has_failed"]) == (True, True)
-    assert ("survives" in passed["said"], json.loads(passed["survived"])["name"]) == (True, task(1).bad_day)
+    assert ("survives" in passed["said"], json.loads(passed["survived"])["name"]) == (True, mydb(1).bad_day)
     assert "can't run" in worker.ask("bad_day", "mydb-1", "def (")["said"]
 
 
@@ -144,7 +144,7 @@ def test_editor_marks_fewer_lines_of_the_earlier_file(worker, tmp_path):
 
 
 def test_page_gets_each_milestone_with_its_own_tips():
-    shown = task_for_page(task(3))
+    shown = task_for_page(mydb(3))
     assert "<table>" in shown["task"]
     assert all("<pre" in one["tips"][-1]["html"] for one in shown["milestones"])
     assert "<ins>    @kvlab.replicas\n</ins>" in shown["milestones"][0]["tips"][-1]["html"]
@@ -159,7 +159,7 @@ def test_copy_that_a_reader_only_looked_at_in_a_terminal_is_not_loaded(tmp_path)
     starting_file.begin(mine, mydb(1))
     mine.piece(mydb(1)).write_text(FORGETFUL)
     starting_file.begin(mine, mydb(2))
-    for file in (mine.piece(mydb(2)), mine.piece(exercise(3))):  # as a formatter does
+    for file in (mine.piece(mydb(2)), mine.piece(find_exercise(3))):  # as a formatter does
         file.write_text(file.read_text().replace("\nclass ", "\n\nclass "))
     found = loaded()
     assert [(one["number"], one["text"]) for one in found["chapters"]] == [("mydb-1", FORGETFUL)]

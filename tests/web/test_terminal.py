@@ -12,7 +12,7 @@ from threading import Thread
 import pytest
 from textual import constants
 
-from kvlab.course.mydb.task import task
+from kvlab.course.mydb.step import mydb
 from kvlab.web.terminal import PageDriver, open_lab, open_mydb
 
 ESCAPES = re.compile(r"\x1b\[[\d;?]*[a-zA-Z]")
@@ -49,7 +49,7 @@ def test_lab_runs_in_a_page_without_threads(monkeypatch: pytest.MonkeyPatch, tmp
             PageDriver.current.receive(key)
         await lab
 
-        lab = asyncio.create_task(open_mydb(2, task(2).solution_file.read_text(encoding="utf-8")))
+        lab = asyncio.create_task(open_mydb(2, mydb(2).solution_file.read_text(encoding="utf-8")))
         for text, key in ("3/3 up", "k2"), ("2/3 up", "q"):
             await shows(text)
             PageDriver.current.receive(key)

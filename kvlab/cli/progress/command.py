@@ -13,18 +13,13 @@ from kvlab.cli.progress.find_workspace import reader_in, your_workspace
 from kvlab.cli.progress.next_step import command_for, way_lines
 from kvlab.cli.terminal.output import say, show_lines, styled
 from kvlab.course import workspace
+from kvlab.course.catalog import find_exercise, our_cases, our_mydb, our_projects
 from kvlab.course.curriculum import FINALE, STEPS, Step, Stop, Track, path, steps_of
-from kvlab.course.exercise_interface import (
-    Exercise,
-    ProjectExercise,
-    exercise,
-    our_cases,
-    our_mydb,
-    our_projects,
-)
+from kvlab.course.design_exercise import DesignExercise
+from kvlab.course.exercise_interface import Exercise
+from kvlab.course.mydb.registry import MYDB_STEPS, OPTIONAL_STEPS
 from kvlab.course.pieces import loader
 from kvlab.course.progress.file import EXERCISES
-from kvlab.course.projects.project import GROWS, MYDB_STEPS
 from kvlab.course.workspace import Workspace
 from kvlab.errors import listed
 from kvlab.lab.progress.reader_progress import Reader
@@ -67,12 +62,12 @@ def progress_command(as_json: bool, track: str | None) -> None:
     _show_way(mine, you)
 
 
-def _report(mine: Workspace, you: Reader, teachers: Sequence[ProjectExercise]) -> dict[str, object]:
+def _report(mine: Workspace, you: Reader, teachers: Sequence[DesignExercise]) -> dict[str, object]:
     done = mine.done()
     steps = {number: {step: (number, step) in done for step in EXERCISES} for number in mine.course()}
     built, cases = {}, {}
     for one in (*our_projects().values(), *our_cases().values(), *teachers):
-        if one.project.starter:
+        if one.needs_repair:
             cases[one.key] = {step: (one.key, step) in done for step in ("break", "build")}
         else:
             built[one.key] = {"build": (one.key, "build") in done}
@@ -99,10 +94,10 @@ def _how_far(mine: Workspace, of: Exercise) -> str:
         return "done"
     if mine.has_begun(of):
         return "begun"
-    return "broken" if isinstance(of, ProjectExercise) and (of.key, "break") in noted else "-"
+    return "broken" if of.needs_repair and (of.key, "break") in noted else "-"
 
 
-def _with_states(mine: Workspace, projects: Sequence[ProjectExercise]) -> str:
+def _with_states(mine: Workspace, projects: Sequence[DesignExercise]) -> str:
     states = [(of.name, _how_far(mine, of)) for of in projects]
     return ", ".join(name if state == "-" else f"{name} ({state})" for name, state in states)
 
@@ -110,7 +105,7 @@ def _with_states(mine: Workspace, projects: Sequence[ProjectExercise]) -> str:
 def _cell(mine: Workspace, you: Reader, stop: Stop) -> str:
     if stop.step in (Step.LEARN, Step.BREAK):
         return "done" if stop.is_done(you.noted) else "-"
-    state = _how_far(mine, exercise(stop.key_on(mine.track())))
+    state = _how_far(mine, find_exercise(stop.key_on(mine.track())))
     if stop.step is Step.BUILD:
         return "done" if stop.is_done(you.noted) else state
     return str(stop.key) if state == "-" else f"{stop.key}: {state}"
@@ -129,12 +124,15 @@ def _show_steps(mine: Workspace, you: Reader) -> None:
 
 
 def _finale_row(mine: Workspace, you: Reader) -> str:
-    """Its optional step stands in the column of the cases."""
-    state = _how_far(mine, exercise(GROWS))
-    offer = GROWS if mine.track() is Track.MYDB else ""
-    optional_step = offer if state == "-" else f"{GROWS}: {state}"
+    """Its optional steps stand in the column of the cases."""
+    cells = []
+    for name in OPTIONAL_STEPS:
+        if (state := _how_far(mine, find_exercise(name))) != "-":
+            cells.append(f"{name}: {state}")
+        elif mine.track() is Track.MYDB:
+            cells.append(name)
     finale = "done" if FINALE.is_done(you.noted) else "-"
-    return finale.ljust(STEP_COLUMNS * (len(STEPS) - 1)) + optional_step
+    return finale.ljust(STEP_COLUMNS * (len(STEPS) - 1)) + ", ".join(cells)
 
 
 def _show_way(mine: Workspace, you: Reader) -> None:

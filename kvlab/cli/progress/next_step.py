@@ -8,11 +8,11 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from kvlab.course.chapters import Chapter, chapter
-from kvlab.course.curriculum import FINALE_PAGE, OWN_DESIGN, Noted, Step, Stop, Track, Way, stop_of
-from kvlab.course.exercise_interface import Exercise, ProjectExercise
+from kvlab.course.curriculum import FINALE, FINALE_PAGE, OWN_DESIGN, Noted, Step, Stop, Track, Way, stop_of
+from kvlab.course.exercise_interface import Exercise
 from kvlab.course.finale import finale_command
+from kvlab.course.mydb.registry import GROWS
 from kvlab.course.progress import user_state
-from kvlab.course.projects.project import GROWS
 from kvlab.course.verdict import Key
 from kvlab.course.verdict_text import Line, afterword, colored
 from kvlab.course.workspace import Workspace
@@ -112,7 +112,7 @@ def after_pass(mine: Workspace, of: Exercise, columns: int = WIDTH_MAX) -> list[
     if (here := stop_of(of.key, "build", you.noted)) is None:
         return [*afterword(of), *colored(with_command("See it run:", _lab_command(of), columns), "bold")]
     found = you.way(here)
-    if of.key == GROWS and found.is_done:  # the finale was done with an earlier file
+    if here == FINALE and found.is_done:  # the finale was done with an earlier file
         command = finale_command(Track.MYDB, you.noted)
         step = colored(with_command("For a new card:", command, columns), "bold")
     elif not (step := way_back(you, found)):
@@ -130,5 +130,5 @@ def _reader_after(mine: Workspace, key: Key, word: str) -> Reader:
 
 
 def _lab_command(of: Exercise) -> str:
-    nodes = f" --nodes {of.project.nodes}" if isinstance(of, ProjectExercise) and of.project.starter else ""
+    nodes = f" --nodes {of.nodes}" if of.starter_file else ""
     return f"kvlab lab {of.place}/{of.piece}{nodes}"

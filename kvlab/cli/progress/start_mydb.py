@@ -5,7 +5,8 @@ from __future__ import annotations
 from kvlab.cli.progress.next_step import HOW_TO_CHOOSE
 from kvlab.cli.terminal.output import say
 from kvlab.course.curriculum import Track
-from kvlab.course.exercise_interface import LETTER, Exercise
+from kvlab.course.design_exercise import LETTER
+from kvlab.course.exercise_interface import Exercise
 from kvlab.course.progress import current_exercise, starting_file
 from kvlab.course.workspace import Workspace
 from kvlab.text.wrapping import short_path

@@ -9,11 +9,10 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from kvlab.course.engine import status_text
-from kvlab.course.exercise_interface import Exercise, ProjectExercise
+from kvlab.course.exercise_interface import Exercise
 from kvlab.course.mydb.milestone_text import task_lines
-from kvlab.course.mydb.task import Task
 from kvlab.course.runner.child_process import Report, ignore
-from kvlab.course.verdict import CheckStatus, PieceVerdict
+from kvlab.course.verdict import CheckStatus, Verdict
 from kvlab.course.verdict_text import Line, colored
 from kvlab.text.wrapping import width, wrapped
 
@@ -25,17 +24,17 @@ DRAW_S = 0.1
 TASK_S = 1.5
 """The time after which a running milestone shows its whole task. Before that, it would only flicker by."""
 
-EarlyLines = Callable[[PieceVerdict], list[Line]]
+EarlyLines = Callable[[Verdict], list[Line]]
 
 
 def is_shown(of: Exercise) -> bool:
-    return isinstance(of, ProjectExercise) and sys.stderr.isatty()
+    return of.is_design and sys.stderr.isatty()
 
 
 @contextlib.contextmanager
 def showing_progress(of: Exercise, early: EarlyLines | None = None, footer: str = "") -> Iterator[Report]:
     """`early` lays out a verdict whose failure has no trace yet."""
-    if not (isinstance(of, ProjectExercise) and is_shown(of)):
+    if not is_shown(of):
         yield ignore
         return
     with contextlib.closing(_Display(of, early, footer)) as display:
@@ -43,16 +42,16 @@ def showing_progress(of: Exercise, early: EarlyLines | None = None, footer: str 
 
 
 def status_lines(
-    of: ProjectExercise, status: CheckStatus, seconds: float, columns: int, *, with_task: bool = False
+    of: Exercise, status: CheckStatus, seconds: float, columns: int, *, with_task: bool = False
 ) -> Iterator[Line]:
-    project, label = of.project, status_text.now_checking(status)
+    label = status_text.now_checking(status)
     yield f"Checking {of.piece} ...{status_text.elapsed(seconds)}", "bold"
     if not status.total:
         return
-    so_far = status_text.so_far(status, is_mydb=isinstance(project, Task))
+    so_far = status_text.so_far(status, has_milestones=bool(of.milestones))
     yield from colored(wrapped(so_far, f"{status_text.progress_bar(status)} ", columns=columns))
-    if with_task and status.milestone and isinstance(project, Task):
-        yield from task_lines(project.milestone(status.milestone), label, columns)
+    if with_task and status.milestone:
+        yield from task_lines(of.milestone(status.milestone), label, columns)
     elif status.rule:
         yield from colored(wrapped(f"{label}: {status.rule}", columns=columns), "bold")
     if status.hotspot is not None:
@@ -61,7 +60,7 @@ def status_lines(
 
 
 class _Display:
-    def __init__(self, of: ProjectExercise, early: EarlyLines | None, footer: str) -> None:
+    def __init__(self, of: Exercise, early: EarlyLines | None, footer: str) -> None:
         self._of, self._early, self._footer = of, early, footer
         self._began = self._milestone_began = time.monotonic()
         self._next_drawing, self._milestone, self._has_verdict = self._began, "", False

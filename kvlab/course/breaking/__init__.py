@@ -63,7 +63,7 @@ def report_lines(of: Exercise, tried: Broken, columns: int = WIDTH_MAX) -> Itera
             said = f"{promise} is broken: {tried.sentence}"
         case Became.HELD:
             said = f"Not broken: in this run, the store keeps its promise ({promise})."
-            if isinstance(of, Chapter):
+            if of.breaks:
                 said += "\nChange your scenario until it doesn't. "
                 said += "break.scenario says at the top what you may use."
         case Became.UNDECIDED:
@@ -73,14 +73,14 @@ def report_lines(of: Exercise, tried: Broken, columns: int = WIDTH_MAX) -> Itera
     broken = tried.became is Became.BROKEN
     yield from colored(sentences(said, columns), "green" if broken else "red")
     if broken:
-        onward = "You have broken it." if isinstance(of, Chapter) else "Your attack works on the starter."
+        onward = "Your attack works on the starter." if of.needs_repair else "You have broken it."
         yield f"You won! {onward}", "green"
         yield from _proof_lines(tried, columns)
         return
     yield from _inside_lines(tried, columns)
     if of.has_level:
         yield "", ""
-        is_the_second = isinstance(of, Chapter) and of.has_second_level and promise == of.breaks.guarantee
+        is_the_second = of.has_second_level and of.breaks and promise == of.breaks.guarantee
         game = f"kvlab break {of.key} --play{' --second' if is_the_second else ''}"
         yield from colored(with_command("To play it as a game, with tips:", game, columns))
 

@@ -17,8 +17,8 @@ from kvlab.check.siblings import all_siblings
 from kvlab.config import ClusterConfig
 from kvlab.course.breaking.diagnostics import Passage
 from kvlab.course.breaking.rules import Referee, is_kept
-from kvlab.course.chapters import Break
 from kvlab.course.checking import rows
+from kvlab.course.exercise_interface import Break
 from kvlab.errors import Outcome, UserError
 from kvlab.fuzz.report import drawn
 from kvlab.promises import SIBLINGS

@@ -1,20 +1,19 @@
-"""Divide the checks of a design into parts, which can run in any order and in any process.
+"""Parts of a design's checks. They can run in any order and in any process, and their results are combined.
 
-In a project or a case, a part is a check. In mydb, it's a milestone. The two long milestones have several:
-one for each milestone of an earlier chapter, and one for each seed of the fuzzer.
+A part is a whole check, or a milestone. A long milestone has several, such as one for each seed.
 """
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Iterable, Sequence
 
 import msgspec
+from msgspec.structs import replace
 
-from kvlab.course.mydb.task import EARLIER, Milestone, Task
-from kvlab.course.projects.project import CheckKind, CheckSpec, Project
-from kvlab.course.verdict import Hotspot
-from kvlab.fuzz.search import runs_per_seed
+from kvlab.course.engine.requirements import CheckSpec
+from kvlab.course.verdict import RANDOM_RUNS, Check, Hotspot
+from kvlab.world.print_capture import Prints
 
 SLOW_STEPS = 10_000_000
 """The steps of a hotspot from which we mention it."""
@@ -23,61 +22,61 @@ LONG_S, COSTLY_STEPS = 5, 100_000
 
 
 class Part(msgspec.Struct, frozen=True):
+    """The smallest unit of work that has a result."""
+
     check: str
     """Empty for an optional milestone."""
     milestone: str
-    """Empty in a project or a case."""
+    """Empty if the exercise has no milestones."""
     rule: str
     index: int = 0
     """Its place among the parts of its milestone."""
     runs: int = 1
     """How many runs it counts for, where the reader sees how far a check is."""
     is_own: bool = True
-    """It's a milestone that this chapter adds, or any check of a project."""
+    """It checks what this exercise adds, and doesn't repeat an earlier one or run its fuzzer."""
+    unit: str = RANDOM_RUNS
+    """What the reader is told that `runs` counts."""
 
     @property
     def group(self) -> str:
-        """Return the name of what the reader gets one mark for."""
+        """Return the name of its milestone, or else of its check. The reader gets one mark for each."""
         return self.milestone or self.check
 
     @property
     def is_optional(self) -> bool:
+        """Return whether its result has no effect on the points."""
         return not self.check
 
     @property
     def name(self) -> str:
+        """Return its unique name within the exercise, under which its result is stored."""
         return f"{self.group}/{self.index}"
 
 
-def parts_of(project: Project, only: Collection[str] | None = None) -> list[Part]:
-    """Return the parts of all checks, or `only` of these. The order decides which failure is the first."""
-    specs = [spec for spec in project.checks if only is None or spec.name in only]
-    if not isinstance(project, Task):
-        return [Part(spec.name, "", spec.rule, runs=_runs_of(project, spec)) for spec in specs]
-    parts = [part for milestone in project.milestones for part in _parts_of_milestone(project, milestone)]
-    return parts if only is None else [part for spec in specs for part in parts if part.check == spec.name]
+def combine_results(results: Sequence[Check]) -> Check:
+    """Merge the results of several parts into one. The first one that doesn't pass decides."""
+    seconds = sum(result.seconds for result in results)
+    for result in results:
+        if not result.passed:
+            return replace(result, seconds=seconds, hotspot=None)
+    return replace(
+        results[0],
+        seconds=seconds,
+        hotspot=None,
+        measurement=next((result.measurement for result in reversed(results) if result.measurement), None),
+        printed=sum((result.printed for result in results), Prints()),
+    )
 
 
-def _runs_of(project: Project, spec: CheckSpec) -> int:
-    return spec.seeds * runs_per_seed(project.nodes) if spec.trial is CheckKind.RANDOM else 1
-
-
-def _parts_of_milestone(task: Task, milestone: Milestone) -> Iterator[Part]:
-    names, spec = (milestone.check, milestone.name, milestone.rule), task.check_of(milestone)
-    if spec.trial is CheckKind.RANDOM:
-        for index in range(spec.seeds):
-            yield Part(*names, index, runs_per_seed(task.nodes), is_own=False)
-    elif milestone.name == EARLIER:
-        # Chapter 4 repeats only two short ones, in the middle of its own.
-        is_own = any(later.example for later in task.required[task.required.index(milestone) :])
-        for index in range(len(task.earlier)):
-            yield Part(*names, index, is_own=is_own)
-    else:
-        yield Part(*names, is_own=bool(milestone.check))
+def result_of_check(spec: CheckSpec, results: Sequence[Check]) -> Check:
+    """Merge those of the results that belong to this check into the check's own result."""
+    result = combine_results([result for result in results if result.name == spec.name])
+    return replace(result, rule=spec.rule, milestone="" if result.passed else result.milestone)
 
 
 def slowest(hotspots: Iterable[Hotspot | None], seconds: float = 0) -> Hotspot | None:
-    """Add up the hotspots of several parts. Return the largest, if it's worth a word.
+    """Add up the hotspots of several parts. Return the largest, or None if it's too small to report.
 
     `seconds` is the time of a part that still runs. A verdict has none, so it's the same on each machine.
     """

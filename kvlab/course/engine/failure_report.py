@@ -9,11 +9,10 @@ from msgspec.structs import replace
 
 from kvlab import stages
 from kvlab.config import ClusterConfig
-from kvlab.course.engine.broken_rule import with_its_rule
+from kvlab.course.engine.broken_rule import with_broken_rule
 from kvlab.course.engine.harness import AS_WRITTEN, CALM, CheckFailed, CheckRun
 from kvlab.course.engine.step_budget import METER
-from kvlab.course.mydb.task import Task
-from kvlab.course.projects.project import CheckSpec
+from kvlab.course.engine.suite import CheckSuite
 from kvlab.course.verdict import CallLogKind, CheckOutcome, Failure
 from kvlab.design.loader import WARNINGS
 from kvlab.explain import violation as v
@@ -28,15 +27,21 @@ CALL_LOG_MAX, PRINTED_MAX = 14, 8
 """The most lines of a run, and the most prints, in a Failure itself. Its scenario has all."""
 
 
-def failure_of(
-    check_run: CheckRun, spec: CheckSpec, failure: CheckFailed, piece: Path, explains: bool
+def report_failure(
+    suite: CheckSuite,
+    check_run: CheckRun,
+    check_rule: str,
+    failure: CheckFailed,
+    piece: Path,
+    *,
+    explains: bool,
 ) -> Failure:
-    """The outcome is certain before this runs."""
+    """Build the report of a failed part. With `explains`, replay its run to trace the reader's lines."""
     cluster = cluster_line(failure.config or check_run.config, piece)
-    commands = joined(_smallest(check_run, failure))
+    commands = merge_waits(_smallest(check_run, failure))
     lines = [str(line) for line in (cluster, *commands)]
     found = _counterexample(check_run, failure, commands, piece, explains)
-    found = with_its_rule(found, check_run.project, spec, failure)
+    found = with_broken_rule(found, suite, check_rule, failure)
     found = replace(found, scenario="".join(f"{line}\n" for line in lines))
     violation, words = found.violation, words_for(found.violation)
     line = violation.line if isinstance(violation, v.Crash) else 0
@@ -61,11 +66,11 @@ def failure_of(
         scenario="".join(f"{line}\n" for line in scenario) if has_a_run else "",
         kind=CallLogKind.SCENARIO,
         counterexample=found if is_judged else None,
-        needs_why=isinstance(check_run.project, Task),
+        needs_why=suite.reports_situation,
     )
 
 
-def retraced(check_run: CheckRun, failure: Failure, piece: Path) -> Failure:
+def retrace_failure(check_run: CheckRun, failure: Failure, piece: Path) -> Failure:
     """Replay an explained failure, because the lines of its file have moved."""
     old = failure.counterexample
     assert old is not None
@@ -94,7 +99,7 @@ def cluster_line(config: ClusterConfig, piece: Path) -> StartCluster:
     return StartCluster(piece.name, StartCluster.of(config).given)
 
 
-def joined(lines: Sequence[Command]) -> list[Command]:
+def merge_waits(lines: Sequence[Command]) -> list[Command]:
     """Make one `wait` of several in a row."""
     commands: list[Command] = []
     for line in lines:
@@ -153,7 +158,7 @@ def _smallest(check_run: CheckRun, failure: CheckFailed) -> Sequence[Command]:
     except CheckFailed:
         return failure.lines
     last = cluster.last_step
-    too_slow = isinstance(last.command, Put | Get) and last.took_ms > check_run.project.answer_ms
+    too_slow = isinstance(last.command, Put | Get) and last.took_ms > check_run.requirements.answer_ms
     if last.failure is None and not too_slow:
         return failure.lines
     failure.printed = cluster.world.print_log.prints()

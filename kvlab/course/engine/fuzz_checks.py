@@ -1,4 +1,4 @@
-"""The checks that the fuzzer makes: the project's promises, under a check's faults."""
+"""The checks that the fuzzer makes: the required promises, under a check's faults."""
 
 from __future__ import annotations
 
@@ -11,8 +11,8 @@ from msgspec.structs import replace
 from kvlab import stages
 from kvlab.config import ClusterConfig
 from kvlab.course.engine.harness import CheckFailed, CheckRun, crashed
+from kvlab.course.engine.requirements import CheckSpec
 from kvlab.course.engine.step_budget import METER
-from kvlab.course.projects.project import CheckSpec
 from kvlab.course.verdict import CheckOutcome
 from kvlab.fuzz.judge import Judged, Kind
 from kvlab.fuzz.pipeline import find_counterexample
@@ -25,7 +25,7 @@ OUTCOMES = {Kind.BROKEN: CheckOutcome.RAISED, Kind.OURS: CheckOutcome.OURS}
 
 
 def random_runs(check_run: CheckRun, spec: CheckSpec) -> None:
-    config = with_promises(check_run.config, check_run.project.promises, spec)
+    config = with_promises(check_run.config, check_run.requirements.promises, spec)
     if undecided := fuzz(check_run, config, seeds_of(check_run, spec)):
         raise undecided
 
@@ -36,7 +36,7 @@ def with_promises(config: ClusterConfig, names: Sequence[str], spec: CheckSpec) 
 
 
 def seeds_of(check_run: CheckRun, spec: CheckSpec) -> range:
-    first = 1000 * check_run.config.seed + 100 * check_run.project.checks.index(spec)
+    first = 1000 * check_run.config.seed + 100 * check_run.requirements.checks.index(spec)
     return range(first, first + spec.seeds)
 
 

@@ -1,4 +1,4 @@
-"""The test harness of a project: one simulated cluster, and clients that verify each response.
+"""The test harness of a design: one simulated cluster, and clients that verify each response.
 
 All that happens in it is a line of a scenario, so the reader can watch a failure again.
 """
@@ -16,9 +16,9 @@ from kvlab.check.convergence import disputed_replicas
 from kvlab.check.history import Verdict
 from kvlab.config import ClusterConfig
 from kvlab.copies import Key
+from kvlab.course.engine.requirements import Requirements
 from kvlab.course.engine.step_budget import METER
-from kvlab.course.projects.project import Project
-from kvlab.course.verdict import CheckOutcome
+from kvlab.course.verdict import CheckOutcome, Measurement
 from kvlab.errors import Outcome, OwnCodeFailed, ValueDiffers
 from kvlab.explain import violation as v
 from kvlab.explain.analysis.classify import crash_of, violation_of
@@ -43,12 +43,14 @@ from kvlab.world.sim import SimWorld
 from kvlab.world.sim.loop import StuckError
 
 Value = tuple[bytes, ...]
-"""What a key has: one value, or () if it's missing. In a project with siblings, it can have several."""
+"""What a key has: one value, or () if it's missing. With siblings, it can have several."""
 Nodes = Sequence[NodeName]
 
 CALM = "all servers run, and the network is healthy"
 AS_WRITTEN = "the scenario of this check"
 GROCERIES = ("milk", "bread", "eggs", "butter")
+TABLES = ("store", "own", "own log")
+"""The tables of a disk that hold the design's data."""
 LOOK_MS = 100
 """How often to look whether the servers agree."""
 
@@ -119,20 +121,24 @@ class CheckRun:
 
     def __init__(
         self,
-        project: Project,
+        requirements: Requirements,
         config: ClusterConfig,
         seed: int | None = None,
         earlier: Earlier = NO_EARLIER_FILE,
     ) -> None:
         """`seed` chooses keys and values. None: the cluster's seed does. `earlier` is only for the report."""
         self.earlier = earlier
-        self.project, self.config = project, config
+        self.requirements, self.config = requirements, config
         self.nodes = [NodeName(member.node) for member in config.members()]
         self.random = Random(f"project/{config.seed if seed is None else seed}")
         self.calm, self.troubled = TimedRequests(), TimedRequests()
         self.printed = Prints()
         self.random_runs = 0
         """How many of them have passed so far."""
+        self.measurement: Measurement | None = None
+        """A number that the check has measured, for its result."""
+        self.demo: Sequence[Command] | None = None
+        """A run that has passed, and that the reader should be able to watch."""
         self.no_steps: NoSteps | None = None
         """An error of ours in the work on the report."""
 
@@ -174,7 +180,7 @@ class CheckRun:
         """Raise the first miss, if too many requests got no answer in time."""
         for tally in (self.calm, self.troubled):
             served = tally.asked - len(tally.misses)
-            if 100 * served < self.project.ok_percent * tally.asked:
+            if 100 * served < self.requirements.ok_percent * tally.asked:
                 first = tally.misses[0]
                 count = f"In all, {served} of {tally.asked} such requests got their answer in time"
                 first.story = count if first.story == CALM else f"{first.story}. {count}"
@@ -186,13 +192,17 @@ class CheckedCluster:
     """A cluster and its customers. Each method raises CheckFailed if they notice something wrong."""
 
     def __init__(self, check_run: CheckRun) -> None:
-        self.check_run, self.project, self.world = check_run, check_run.project, SimWorld(check_run.config)
+        self.check_run, self.requirements, self.world = (
+            check_run,
+            check_run.requirements,
+            SimWorld(check_run.config),
+        )
         self.situation = CALM
         self.lines: list[Command] = []
         self.last_key = b""
         """Of the last write."""
         self.write_ops: set[str] = set()
-        self.answer_ms: float = self.project.answer_ms
+        self.answer_ms: float = self.requirements.answer_ms
         self.session = ScriptSession(self.world)
         self._faults: list[events.NodeFault] = []
         self.question: tuple[str, str, str] | None = None
@@ -261,11 +271,11 @@ class CheckedCluster:
             self.do(Wait(ms))
 
     def recover(self) -> None:
-        self.wait(1000 * self.project.recover_s)
+        self.wait(1000 * self.requirements.recover_s)
 
     def until(self, done: Callable[[], bool], step_ms: int, within_s: int = 0) -> None:
         """Wait for this. Without `within_s`, no longer than a design may take to recover."""
-        ends_ms = self.world.at_ms() + 1000 * (within_s or self.project.recover_s)
+        ends_ms = self.world.at_ms() + 1000 * (within_s or self.requirements.recover_s)
         while not done() and self.world.at_ms() < ends_ms:
             self.wait(step_ms)
 
@@ -287,7 +297,7 @@ class CheckedCluster:
     # -- customers -------------------------------------------------------------------------------
 
     def new_keys(self, count: int) -> list[Key]:
-        kind = b"card" if self.project.cas else b"cart"
+        kind = b"card" if self.requirements.cas else b"cart"
         unused = [key for number in range(1, 1000) if (key := b"%b:%d" % (kind, number)) not in self._latest]
         keys = self.check_run.random.sample(unused, count)
         self._latest.update({key: {None: ()} for key in keys})
@@ -296,7 +306,7 @@ class CheckedCluster:
     def new_value(self) -> bytes:
         """Return a value that no key has had. It may be greater or less than those before it."""
         random, number = self.check_run.random, len(self.lines)
-        if self.project.cas:
+        if self.requirements.cas:
             return b"%d.%02d" % (random.randrange(1, 100) + 100 * (number // 100), number % 100)
         return f"{random.choice(GROCERIES)}-{number}".encode()
 
@@ -307,7 +317,7 @@ class CheckedCluster:
     def is_right(self, key: Key, found: Value) -> bool:
         """Siblings are right if each one is. Whether one is missing, only `check all-siblings` can tell."""
         right = self.right(key)
-        if found and self.project.has_siblings:
+        if found and self.requirements.has_siblings:
             return set(found) <= {value for values in right for value in values}
         return found in right
 
@@ -317,7 +327,7 @@ class CheckedCluster:
     def update(self, key: Key, via: NodeName) -> Result:
         """Change a key as this project's customers do: with `cas`, if it has that."""
         old, *others = self.right(key)
-        if not self.project.cas or others:
+        if not self.requirements.cas or others:
             return self.write(key, via)
         result = self._change(Put(key, self.new_value(), via, only_if=old))
         if result.error == ValueDiffers.__name__:
@@ -336,14 +346,14 @@ class CheckedCluster:
 
     def _change(self, put: Put) -> Result:
         self.right(put.key)
-        if self.project.has_siblings:
+        if self.requirements.has_siblings:
             self._read_before(put)
         result, latest = self._served(put), self._latest[put.key]
         if result.outcome is Outcome.UNKNOWN:
             self.maybe[put.key].append((put.value,))
         elif result.outcome is Outcome.OK:
             latest.pop(None, None)
-            latest[None if LINEAR in self.project.promises else NodeName(result.via)] = (put.value,)
+            latest[None if LINEAR in self.requirements.promises else NodeName(result.via)] = (put.value,)
         return result
 
     def _read_before(self, put: Put) -> None:
@@ -380,9 +390,9 @@ class CheckedCluster:
 
     def agree(self) -> None:
         """If the project promises it, wait until all running servers store the same, without any read."""
-        if SAME not in self.project.promises:
+        if SAME not in self.requirements.promises:
             return
-        for _ in range(1000 * self.project.agree_s // LOOK_MS):
+        for _ in range(1000 * self.requirements.agree_s // LOOK_MS):
             if self._disagreement() is None:
                 break
             self.wait(LOOK_MS)
@@ -416,6 +426,11 @@ class CheckedCluster:
         copies = {node: self.world.host(node).node.store.peek(key, 0) for node in self.world.up()}
         return [(NodeName(node), () if copy is None else copy.values) for node, copy in copies.items()]
 
+    def disk_bytes(self, node: NodeName) -> bytes:
+        """Return all keys and rows that a design has saved on this node's disk, joined together."""
+        disk = self.world.disks[self.world.info(node.name).node]
+        return b"".join(key + row for table in TABLES for key, row in disk.kept(table).items())
+
     def keepers(self, key: Key) -> list[NodeName]:
         """Return the running servers that have this key in their `store`."""
         return [node for node, value in self.stored(key) if value]
@@ -431,7 +446,7 @@ class CheckedCluster:
                         node=node.name,
                         found=v.texts(value),
                         expected=v.texts(wanted),
-                        waited_ms=1000 * self.project.agree_s,
+                        waited_ms=1000 * self.requirements.agree_s,
                     )
                     return self.failure(wrong, Expect(HeldIs(key, node, "=", wanted)), key=key)
         return None

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from kvlab.course.mydb.task import EARLIER
 from kvlab.course.verdict import Check, CheckOutcome, CheckStatus, Hotspot
 from kvlab.explain import violation as v
 from kvlab.explain.counterexample import Counterexample
@@ -13,11 +12,11 @@ TRACING = "Looking for the lines that led to this ..."
 SHRINKING = "A random run has failed. Making it short enough to read ..."
 
 
-def so_far(status: CheckStatus, *, is_mydb: bool) -> str:
-    noun = "milestones" if is_mydb else "checks"
+def so_far(status: CheckStatus, *, has_milestones: bool) -> str:
+    noun = "milestones" if has_milestones else "checks"
     if status.passed == status.total:
         return f"All {status.total} {noun} pass."
-    if is_mydb and status.has_passed_its_own:
+    if has_milestones and status.has_passed_its_own:
         left = (
             "The fuzzer is"
             if status.total - status.passed == 1
@@ -33,12 +32,7 @@ def now_checking(status: CheckStatus) -> str:
         return "Now the optional one"
     if status.runs <= 1:
         return "Now checking"
-    return f"Now checking ({status.runs_done} of {status.runs} {unit_of(status.milestone)} done)"
-
-
-def unit_of(milestone: str) -> str:
-    """Return what a long milestone counts. In a project or a case, only the fuzzer's checks count."""
-    return "earlier milestones" if milestone == EARLIER else "random runs"
+    return f"Now checking ({status.runs_done} of {status.runs} {status.unit} done)"
 
 
 def about_hotspot(hotspot: Hotspot) -> str:

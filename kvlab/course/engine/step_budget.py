@@ -20,7 +20,7 @@ from types import CodeType, ModuleType
 from typing import NoReturn
 
 from kvlab.config import ClusterConfig
-from kvlab.course.projects.project import STRETCHES, WAIT_STEPS
+from kvlab.course.engine.requirements import STRETCHES, WAIT_STEPS
 from kvlab.course.verdict import Hotspot
 from kvlab.design.disk.serialize import MODULE
 from kvlab.design.node_host import NodeHost

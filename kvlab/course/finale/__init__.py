@@ -1,12 +1,12 @@
 """The end of the course: a last fuzzing run on the reader's database, and an image of its result."""
 
 from kvlab.course.curriculum import FINALE, Noted, Track
-from kvlab.course.projects.project import GROWS, MYDB
+from kvlab.course.mydb.registry import MYDB, OPTIONAL_STEPS
 
 
 def newest_step(noted: Noted) -> str:
     """Return the reader's newest finished file. It stays that while they fix what the fuzzer has found."""
-    return GROWS if (GROWS, "build") in noted else MYDB[-1]
+    return next((name for name in reversed(OPTIONAL_STEPS) if (name, "build") in noted), MYDB[-1])
 
 
 def finale_command(track: Track, noted: Noted) -> str:

@@ -9,8 +9,8 @@ from msgspec.structs import replace
 
 from kvlab import stages
 from kvlab.config import ClusterConfig
-from kvlab.course.mydb.task import task
-from kvlab.course.projects.project import GROWS, MYDB, MYDB_STEPS
+from kvlab.course.mydb.registry import MYDB, OPTIONAL_STEPS
+from kvlab.course.mydb.step import mydb_step
 from kvlab.design.loader import declared
 from kvlab.fuzz.judge import Judged, Kind
 from kvlab.fuzz.search import hurried
@@ -20,7 +20,7 @@ from kvlab.usercode.load_file import PieceError
 
 LAST_CHAPTER = len(MYDB)
 LAST_STEP = MYDB[-1]
-STEPS = (LAST_STEP, GROWS)
+STEPS = (LAST_STEP, *OPTIONAL_STEPS)
 """The files that have a finale."""
 SEEDS = range(1, 11)
 """No clock ends the attack, so a slow machine tries as many runs as a fast one."""
@@ -28,7 +28,7 @@ SEEDS = range(1, 11)
 
 def cluster_of(path: Path, step: str) -> ClusterConfig:
     """Return a cluster of this file with that step's promises, whatever its lists say. Raises UserError."""
-    last, stage = task(MYDB_STEPS.index(step) + 1), stages.find(declared(path))
+    last, stage = mydb_step(step), stages.find(declared(path))
     if not stage.contexts:
         raise PieceError(path, 0, f"since chapter 6, your database keeps siblings. {TAKE_A_CONTEXT}")
     faults = tuple(dict.fromkeys(fault for check in last.checks for fault in check.faults))

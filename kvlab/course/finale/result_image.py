@@ -18,7 +18,8 @@ import msgspec
 from kvlab.config import OwnCode
 from kvlab.course.chapters import chapters
 from kvlab.course.finale.final_fuzz import Survived
-from kvlab.design.examples import AFTER_CHAPTER, example
+from kvlab.course.mydb.registry import SOLUTION_NAMES
+from kvlab.design.examples import example
 from kvlab.errors import UserError
 
 WIDTH, HEIGHT = 1200, 630
@@ -68,7 +69,7 @@ def design_card(
     survived: Survived, text: str, nodes: int, command: str, passed_groups: Mapping[str, bool]
 ) -> Card:
     """Return the card of a file. No run shows which ideas are in it, so the ring has only its servers."""
-    ours = "\n".join(example(name).read_text(encoding="utf-8") for name in AFTER_CHAPTER)
+    ours = "\n".join(example(name).read_text(encoding="utf-8") for name in SOLUTION_NAMES)
     known = {line.strip() for line in ours.splitlines()}
     lines = [line.strip() for line in text.splitlines() if line.strip()]
     own = len([line for line in lines if line not in known])

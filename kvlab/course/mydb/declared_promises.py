@@ -5,8 +5,8 @@ from __future__ import annotations
 import json
 
 from kvlab import stages
-from kvlab.course.mydb.step_files import mydb_file
-from kvlab.course.mydb.task import task_named
+from kvlab.course.mydb.registry import step_of_file
+from kvlab.course.mydb.step import mydb_step
 from kvlab.design.loader import declared
 from kvlab.promises import DENIED
 from kvlab.stage import Stage
@@ -14,8 +14,8 @@ from kvlab.stage import Stage
 
 def lines_to_declare(stage: Stage) -> list[str]:
     """Return the task's `promises` and `survives` lines where a file such as mydb_5.py has others."""
-    file = mydb_file(stage.file)
-    if file is None or not (task := task_named(file.step)).promises:  # in chapter 2, the reader chooses them
+    file = step_of_file(stage.file)
+    if file is None or not (task := mydb_step(file.name)).promises:  # in chapter 2, the reader chooses them
         return []
     yours, ours = _lists(stage), _lists(stages.find(declared(task.solution_file)))
     ours["promises"] = sorted(task.promises)  # our file may promise more than the task asks for

@@ -23,7 +23,6 @@ from kvlab.course.engine.step_budget import METER
 from kvlab.course.engine.traffic import Message, with_its_cause
 from kvlab.course.mydb.check_thresholds import COPY_MS, NOTICE_S, QUICK_MS
 from kvlab.course.mydb.hint_search import TABLES, HintPlace, has_hint
-from kvlab.course.mydb.task import Task
 from kvlab.course.verdict import CheckOutcome, Measurement
 from kvlab.errors import Outcome, OwnCodeFailed
 from kvlab.explain import violation as v
@@ -61,10 +60,10 @@ class Sample(NamedTuple):
 class Harness:
     """All runs of one milestone."""
 
-    def __init__(self, task: Task, check_run: CheckRun) -> None:
-        self.task, self.check_run, self.config, self.random = (
-            task,
-            check_run,
+    def __init__(self, check_run: CheckRun, chapter: int) -> None:
+        self.check_run, self.chapter = check_run, chapter
+        self.requirements, self.config, self.random = (
+            check_run.requirements,
             check_run.config,
             check_run.random,
         )
@@ -77,13 +76,13 @@ class Harness:
     @contextmanager
     def cluster(self, nodes: int = 0) -> Iterator[Run]:
         """Start new servers with empty disks: as many as the task has, unless you say otherwise."""
-        config = replace(self.config, nodes=nodes or self.task.nodes)
-        check_run = CheckRun(self.task, config)
+        config = replace(self.config, nodes=nodes or self.requirements.nodes)
+        check_run = CheckRun(self.requirements, config)
         METER.renew()
         try:
             with check_run.new_cluster() as shop:
                 try:
-                    run = Run(shop, has_hints=self.task.chapter >= FIRST_WITH_HINTS)
+                    run = Run(shop, has_hints=self.chapter >= FIRST_WITH_HINTS)
                     with side_condition():
                         run.settle(within_s=NOTICE_S)
                     yield run
@@ -102,7 +101,7 @@ class Harness:
         return [f"cart:{number}" for number in self.random.sample(range(100, 1000), count)]
 
     def measured(self, measurement: Measurement, cost: v.Cost, sample: Sample) -> None:
-        """Keep a number for the report, and complain if it's above its goal."""
+        """Keep a number for the report, and raise CheckFailed if it's above its goal."""
         self.measurement = measurement
         if measurement.value > measurement.goal:
             budget = v.OverBudget(

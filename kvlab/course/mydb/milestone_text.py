@@ -6,56 +6,59 @@ import re
 from collections.abc import Iterator
 
 from kvlab.course.engine.measurement_text import bar_lines
-from kvlab.course.mydb.task import Milestone, task_named
-from kvlab.course.verdict import Check, CheckOutcome, MilestoneResult, PieceVerdict
+from kvlab.course.exercise_interface import Milestone
+from kvlab.course.mydb.step import mydb_step
+from kvlab.course.verdict import Check, CheckOutcome, MilestoneResult, Verdict
 from kvlab.text.wrapping import rewrapped, wrapped
 
 OPTIONAL = "Optional, without points"
 REGRESSED = "This milestone has passed before, and fails now"
 
 
-def required(verdict: PieceVerdict) -> list[MilestoneResult]:
-    return [milestone for milestone in verdict.milestones if milestone.check]
+def required(verdict: Verdict) -> list[MilestoneResult]:
+    return [milestone for milestone in verdict.progress.milestones if milestone.check]
 
 
-def current_milestone(verdict: PieceVerdict) -> Milestone | None:
+def current_milestone(verdict: Verdict) -> Milestone | None:
     """Return the one to work on. If all checks pass, that may be the optional one."""
-    current = verdict.current
+    current = verdict.progress.current
     if current is None or current.outcome is CheckOutcome.NOT_TRIED:
         return None
-    return task_named(str(verdict.chapter)).milestone(current.name)
+    return mydb_step(str(verdict.chapter)).milestone(current.name)
 
 
-def shows_task(verdict: PieceVerdict) -> bool:
+def shows_task(verdict: Verdict) -> bool:
     """Return whether to show the current milestone's task in place of a report of its failure."""
-    current = verdict.current
+    current = verdict.progress.current
     if current is None or not current.check or current.outcome is CheckOutcome.OURS:
         return False
-    return not verdict.is_begun or (current.outcome is CheckOutcome.TO_DO and not verdict.has_regressed)
+    return not verdict.progress.is_begun or (
+        current.outcome is CheckOutcome.TO_DO and not verdict.progress.has_regressed
+    )
 
 
-def position(verdict: PieceVerdict) -> str:
+def position(verdict: Verdict) -> str:
     """Say which milestone is the first that doesn't pass."""
-    place = f"milestone {verdict.reached + 1} of {len(required(verdict))}"
+    place = f"milestone {verdict.progress.reached + 1} of {len(required(verdict))}"
     return f"{place} is next" if shows_task(verdict) else f"{place} fails"
 
 
-def all_passed(verdict: PieceVerdict) -> str:
+def all_passed(verdict: Verdict) -> str:
     return f"{len(required(verdict))} milestones and all {len(verdict.checks)} checks pass"
 
 
-def progress_bar(verdict: PieceVerdict) -> str:
-    return f"[{'#' * verdict.reached:.<{len(required(verdict))}}]"
+def progress_bar(verdict: Verdict) -> str:
+    return f"[{'#' * verdict.progress.reached:.<{len(required(verdict))}}]"
 
 
-def above_a_report(verdict: PieceVerdict) -> str:
+def above_a_report(verdict: Verdict) -> str:
     """Say that the current milestone had passed before. Also name it, if its report doesn't."""
-    current, first = verdict.current, verdict.first
+    current, first = verdict.progress.current, verdict.first
     if current is None or first is None or first.failure is None:
         return ""
     found = first.failure.counterexample
     is_named = found is not None and current.rule == (found.rule or found.check)
-    if verdict.has_regressed:
+    if verdict.progress.has_regressed:
         return f"{REGRESSED}." if is_named else f"{REGRESSED}: {current.rule}"
     return "" if is_named else f"Milestone: {current.rule}"
 
@@ -83,13 +86,15 @@ def task_lines(milestone: Milestone, label: str, columns: int) -> Iterator[tuple
         yield from ((row, "") for row in rewrapped(without_bold, columns).splitlines())
 
 
-def next_lines(verdict: PieceVerdict, columns: int) -> Iterator[tuple[str, str]]:
+def next_lines(verdict: Verdict, columns: int) -> Iterator[tuple[str, str]]:
     """Yield the milestone that has passed last, the current one, and what the file does there."""
     if (milestone := current_milestone(verdict)) is None:
         return
-    result = verdict.optional if verdict.passed else verdict.first
-    if verdict.reached and not verdict.passed:
-        yield from _paragraph(f"ok  {verdict.milestones[verdict.reached - 1].rule}", "green", columns)
+    result = verdict.progress.optional if verdict.passed else verdict.first
+    if verdict.progress.reached and not verdict.passed:
+        yield from _paragraph(
+            f"ok  {verdict.progress.milestones[verdict.progress.reached - 1].rule}", "green", columns
+        )
     yield "", ""
     yield from task_lines(milestone, OPTIONAL if verdict.passed else "Next", columns)
     yield "", ""
@@ -98,10 +103,12 @@ def next_lines(verdict: PieceVerdict, columns: int) -> Iterator[tuple[str, str]]
         yield from bar_lines(result.measurement, columns)
 
 
-def optional_lines(verdict: PieceVerdict, columns: int) -> Iterator[tuple[str, str]]:
+def optional_lines(verdict: Verdict, columns: int) -> Iterator[tuple[str, str]]:
     """Yield what a file that passes all checks does in the optional milestone."""
-    if verdict.optional is not None and verdict.optional.passed:
-        yield from _paragraph(f"The optional milestone passes too: {verdict.optional.rule}", "green", columns)
+    if verdict.progress.optional is not None and verdict.progress.optional.passed:
+        yield from _paragraph(
+            f"The optional milestone passes too: {verdict.progress.optional.rule}", "green", columns
+        )
     elif verdict.passed:
         yield from next_lines(verdict, columns)
 

@@ -13,9 +13,9 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
-from kvlab.course.chapters import Chapter
 from kvlab.course.pieces.adapters.by_stage import left_out
 from kvlab.course.pieces.adapters.delegation import stand_in
+from kvlab.course.pieces.piece import Piece
 from kvlab.stages import find
 from kvlab.text.textfile import read_text
 from kvlab.usercode.load_file import statements
@@ -32,7 +32,7 @@ def unwritten(path: Path) -> Iterator[str]:
                     yield f"{top.name}.{node.name}" if isinstance(top, ast.ClassDef) else node.name
 
 
-def complete(chapter: Chapter, module: ModuleType) -> list[str]:
+def complete(chapter: Piece, module: ModuleType) -> list[str]:
     """Put kvlab's own functions into the reader's module, in place of those that they haven't written.
 
     Return the functions that are kvlab's now. Some classes only work as a whole, so kvlab has all of it then.
@@ -60,13 +60,13 @@ def complete(chapter: Chapter, module: ModuleType) -> list[str]:
     return replaced
 
 
-def unused(chapter: Chapter, stage: int) -> list[str]:
+def unused(chapter: Piece, stage: int) -> list[str]:
     """Return the functions of a piece that this stage never calls, because it has its own."""
     own = left_out(find(stage), chapter.number)
     return [name for name in unwritten(chapter.starter) if name.partition(".")[0] in own] if own else []
 
 
-def part_of(chapter: Chapter, kvlabs: list[str]) -> str | None:
+def part_of(chapter: Piece, kvlabs: list[str]) -> str | None:
     """Say which functions of a piece run if kvlab's stand in for these. "" means all, None none."""
     yours = [name for name in unwritten(chapter.starter) if name not in kvlabs]
     if not kvlabs:

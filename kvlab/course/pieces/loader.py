@@ -24,11 +24,12 @@ from types import ModuleType, SimpleNamespace
 from typing import Any
 
 from kvlab.config import OwnCode
-from kvlab.course.chapters import Break as Break
 from kvlab.course.chapters import Chapter as Chapter
 from kvlab.course.chapters import chapter as chapter
 from kvlab.course.chapters import chapters as chapters
+from kvlab.course.exercise_interface import Break as Break
 from kvlab.course.pieces import compat
+from kvlab.course.pieces.piece import Piece
 from kvlab.course.released_files import is_older
 from kvlab.course.verdict import Failure
 from kvlab.moved import current_name
@@ -56,7 +57,7 @@ def failure_of(error: PieceError) -> Failure:
 # -- reading a piece -----------------------------------------------------------------------------
 
 
-def load_piece(chapter: Chapter, path: str | Path, sees: Copies | None = None) -> ModuleType:
+def load_piece(chapter: Piece, path: str | Path, sees: Copies | None = None) -> ModuleType:
     """Load the reader's file as a module. Raises PieceError if it can't run, or if something is missing.
 
     It imports kvlab's modules, or `sees` these copies of them.
@@ -77,14 +78,14 @@ def load_piece(chapter: Chapter, path: str | Path, sees: Copies | None = None) -
     return module
 
 
-def load_answer(chapter: Chapter, path: Path) -> ModuleType:
+def load_answer(chapter: Piece, path: Path) -> ModuleType:
     """Load the reader's file, or one of the chapter's wrong answers. These import from the solution."""
     if path.parent == chapter.wrong_folder:
         execute(chapter.file("solution.py"), "solution")
     return load_piece(chapter, path)
 
 
-def check_names(chapter: Chapter, module: ModuleType, path: Path) -> None:
+def check_names(chapter: Piece, module: ModuleType, path: Path) -> None:
     """Compare the module with the starter. Raises PieceError if something is missing or different."""
     _check_fields(module, path)
     for wanted in statements(chapter.starter.read_text(encoding="utf-8")):
@@ -174,7 +175,7 @@ def chapter_of(path: Path, otherwise: int) -> Chapter:
 
     def fit(of: Chapter) -> tuple[float, bool, bool]:
         # One name in common may be a helper: chapters 3 and 6 both have a `joined`.
-        share = len(defined & of.asked) / len(of.asked)
+        share = len(defined & of.required_names) / len(of.required_names)
         return share if share > 0.5 else 0, path.name == of.piece, of.number == otherwise
 
     best = max(chapters().values(), key=fit)

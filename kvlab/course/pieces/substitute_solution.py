@@ -15,12 +15,12 @@ from functools import cache
 from pathlib import Path
 from types import ModuleType
 
-from kvlab.course.chapters import Chapter
 from kvlab.course.pieces.fallbacks import unwritten
+from kvlab.course.pieces.piece import Piece
 from kvlab.usercode.load_file import execute
 
 
-def functions(chapter: Chapter, named: Collection[str] = ()) -> list[str]:
+def functions(chapter: Piece, named: Collection[str] = ()) -> list[str]:
     """Return the functions that these names belong to, such as `Store` for Store.get. No names: all."""
     found = _functions_by_name(chapter.starter)
     return list(dict.fromkeys(found[name] for name in named or found))
@@ -33,11 +33,11 @@ def _functions_by_name(starter: Path) -> dict[str, str]:
     return {name: owner if f"{owner}.__init__" in names else name for name, owner in owners.items()}
 
 
-def put_in_solution(chapter: Chapter, piece: ModuleType, ours: Collection[str]) -> None:
+def put_in_solution(chapter: Piece, piece: ModuleType, ours: Collection[str]) -> None:
     """Replace these functions of a loaded piece with our solution's. Those call the rest of the piece."""
     solution = execute(chapter.file("solution.py"), "our_solution")
     del sys.modules[solution.__name__]
-    for top in chapter.asked:
+    for top in chapter.required_names:
         theirs, right = getattr(piece, top), getattr(solution, top)
         methods = [name.partition(".")[2] for name in ours if name.startswith(f"{top}.")]
         if top in ours:

@@ -13,9 +13,7 @@ from pathlib import Path
 import msgspec
 
 from kvlab.course.exercise_interface import Exercise
-from kvlab.course.mydb.task import task_named
-from kvlab.course.projects.project import MYDB_STEPS
-from kvlab.course.verdict import Checkpoint, CheckStatus, PieceVerdict
+from kvlab.course.verdict import Checkpoint, CheckStatus, Verdict
 from kvlab.course.workspace import Workspace
 
 CACHE = ".kvlab-cache"
@@ -23,7 +21,7 @@ CACHE = ".kvlab-cache"
 
 def load(mine: Workspace | None, of: Exercise) -> Checkpoint | None:
     """Return the checkpoint of a step, which is empty at first. None: this exercise can't have one."""
-    if mine is None or of.key not in MYDB_STEPS:
+    if mine is None or not of.milestones:
         return None
     try:
         return Checkpoint.from_json(_path(mine, of).read_bytes())
@@ -31,10 +29,10 @@ def load(mine: Workspace | None, of: Exercise) -> Checkpoint | None:
         return Checkpoint()
 
 
-def save(mine: Workspace, of: Exercise, verdict: PieceVerdict) -> None:
+def save(mine: Workspace, of: Exercise, verdict: Verdict) -> None:
     """Keep the checkpoint that this verdict has brought."""
-    if verdict.checkpoint is not None and verdict.checkpoint != load(mine, of):
-        _write(mine, of, verdict.checkpoint)
+    if verdict.progress.checkpoint is not None and verdict.progress.checkpoint != load(mine, of):
+        _write(mine, of, verdict.progress.checkpoint)
 
 
 def save_early(mine: Workspace, of: Exercise, status: CheckStatus, text: str) -> None:
@@ -43,7 +41,7 @@ def save_early(mine: Workspace, of: Exercise, status: CheckStatus, text: str) ->
         if status.verdict.is_grade:
             save(mine, of, status.verdict)
     elif status.has_passed_its_own and (before := load(mine, of)) is not None:
-        passed = tuple(one.name for one in task_named(str(of.key)).milestones[: status.own])
+        passed = tuple(one.name for one in of.milestones[: status.own])
         if not set(passed) <= set(before.passed):
             _write(mine, of, Checkpoint(passed, text))
 

@@ -4,23 +4,24 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from kvlab.course.catalog import exercises, find_exercise
 from kvlab.course.curriculum import Step, Track, Way, path, stop_of, way
-from kvlab.course.exercise_interface import PROJECT_ENDING, Exercise, exercise, exercises
+from kvlab.course.exercise_interface import Exercise
+from kvlab.course.mydb.registry import MYDB, MYDB_STEPS
 from kvlab.course.pieces import loader
-from kvlab.course.pieces.loader import Chapter
 from kvlab.course.progress import user_state
 from kvlab.course.progress.edits import edits_in
 from kvlab.course.projects import workspace_files
-from kvlab.course.projects.project import MYDB, MYDB_STEPS, OURS
+from kvlab.course.projects.registry import PROJECT_ENDING, PROJECTS
 from kvlab.course.verdict import Key
 from kvlab.course.workspace import Workspace, project_in
 
 
 def resolved(typed: Key) -> Key:
-    """Return what `exercise` needs. In a workspace, a teacher's project also goes by its name alone."""
+    """Return what `find_exercise` needs. In a workspace, a teacher's project also goes by its name alone."""
     name = str(typed).lower().replace("_", "-")
     is_file = name.endswith(PROJECT_ENDING) and Path(str(typed)).is_file()
-    if is_file or name.isdecimal() or name in (*OURS, *MYDB_STEPS):
+    if is_file or name.isdecimal() or name in (*PROJECTS, *MYDB_STEPS):
         return typed
     if (mine := user_state.reader_workspace()) is None:
         return typed
@@ -33,30 +34,30 @@ def resolved(typed: Key) -> Key:
 def chosen(workspace: Workspace, typed: Key | None) -> Exercise:
     """Return this exercise. None: the one that the reader is working on."""
     if typed is not None:
-        return exercise(resolved(typed))
+        return find_exercise(resolved(typed))
     here = _in_current_folder(workspace)
     if here is not None and here.key not in workspace.built():
         return here
     last, own = _saved_last(workspace), way(workspace.progress())
     if own.is_writing and (last is None or not _is_beside_the_place(workspace, last)):
-        return exercise(own.here.key_on(own.track))
+        return find_exercise(own.here.key_on(own.track))
     if own.track is Track.MYDB:
         return _on_track_of_mydb(workspace, last, own)
-    return last if last and not isinstance(last, Chapter) else loader.chapter(current(workspace))
+    return last if last and last.is_design else loader.chapter(current(workspace))
 
 
 def _on_track_of_mydb(workspace: Workspace, last: Exercise | None, own: Way) -> Exercise:
     """Return the code that was saved last. If that's a Build that passes, return the next Build to do."""
     done = workspace.done()
     if last is not None:
-        is_build = isinstance(last, Chapter) or last.key in MYDB_STEPS
+        is_build = last.build_chapter is not None or last.starts_as_copy
         if not is_build or (last.key, "build") not in done:
             return last
     for stop in path()[path().index(own.here) :]:
         is_wanted = stop.step is Step.BUILD and stop.chapter in workspace.course()
         if is_wanted and not stop.is_done(done):
-            return exercise(stop.key_on(own.track))
-    return last or exercise(MYDB[-1])
+            return find_exercise(stop.key_on(own.track))
+    return last or find_exercise(MYDB[-1])
 
 
 def _is_beside_the_place(workspace: Workspace, of: Exercise) -> bool:
@@ -69,7 +70,7 @@ def _is_beside_the_place(workspace: Workspace, of: Exercise) -> bool:
         return False
     # The other track counts only until the reader's own one has a newer edit.
     own = way(workspace.progress())
-    at_place = exercise(own.here.key_on(own.track))
+    at_place = find_exercise(own.here.key_on(own.track))
     file, edited = workspace.chapter_folder(at_place) / at_place.piece, edits_in(workspace.folder).in_order
     return file in edited and workspace.piece(of) in edited[edited.index(file) :]
 

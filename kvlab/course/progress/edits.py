@@ -18,9 +18,10 @@ import msgspec
 
 from kvlab.course.chapters import chapters
 from kvlab.course.digests import names_code, version_of
+from kvlab.course.mydb.registry import MYDB_STEPS
 from kvlab.course.progress.file import PROGRESS
 from kvlab.course.progress.locking import locked
-from kvlab.course.projects.project import CASES, MYDB_STEPS, OURS
+from kvlab.course.projects.registry import CASES, PROJECTS
 from kvlab.course.verdict import Key
 from kvlab.errors import UserError
 from kvlab.text.textfile import read_text
@@ -67,7 +68,7 @@ def exercise_files(home: Path) -> dict[Key, Path]:
     """Return the reader's file for each of our exercises. It may not exist."""
     files: dict[Key, Path] = {number: home / of.place / of.piece for number, of in chapters().items()}
     # A case's own files, which have this path too, are slow to read.
-    for folder, names in (("cases", CASES), ("mydb", MYDB_STEPS), ("projects", OURS)):
+    for folder, names in (("cases", CASES), ("mydb", MYDB_STEPS), ("projects", PROJECTS)):
         files |= {name: home / folder / name / f"{name.replace('-', '_')}.py" for name in names}
     return files
 

@@ -17,8 +17,8 @@ import re
 from datetime import UTC, datetime
 
 from kvlab.course.curriculum import AT, TRACK, TRACKS
-from kvlab.course.exercise_interface import PROJECT_ENDING
-from kvlab.course.projects.project import CASES, GROWS, MYDB, MYDB_STEPS, OURS
+from kvlab.course.mydb.registry import STEPS
+from kvlab.course.projects.registry import CASES, PROJECT_ENDING, PROJECTS
 from kvlab.course.verdict import Key
 from kvlab.errors import UserError
 
@@ -31,9 +31,13 @@ FROM = "from"
 """The word of a line that says what a file of mydb began as."""
 NOTED = (*EXERCISES, "hint", "solution", *OF_THE_PATH, FROM, "finale")
 """What the progress file can contain."""
-FORMAT = 6
-"""A progress file names the oldest format that can hold it: 6 with mydb-grows, 5 with a time, mydb or the
-finale, 4 with a word of the path, 3 with a case, and 2 with a project. Without one, it has only chapters."""
+_FORMAT_OF_NAME = (
+    dict.fromkeys(PROJECTS, 2) | dict.fromkeys(CASES, 3) | {step.name: step.progress_format for step in STEPS}
+)
+"""The first format that can name each of our exercises. A teacher's project needs 2."""
+FORMAT = max(_FORMAT_OF_NAME.values())
+"""A progress file names the oldest format that can hold it: that of its exercises, or 5 with a time or the
+finale, or 4 with a word of the path. Without one, it has only chapters."""
 
 _TIME = " time="
 _BASE = "|||||||"
@@ -115,7 +119,7 @@ def _words(line: str) -> list[str]:
 def _key(word: str) -> Key | None:
     if word.isdecimal():
         return int(word)
-    return word if word.endswith(PROJECT_ENDING) or word in (*OURS, *CASES, *MYDB_STEPS) else None
+    return word if word.endswith(PROJECT_ENDING) or word in _FORMAT_OF_NAME else None
 
 
 def _format_in(line: str, name: str) -> int:
@@ -151,12 +155,8 @@ def with_entry(progress: str, key: Key, word: str, note: str, name: str = PROGRE
 
 
 def _format_for(key: Key, word: str, note: str) -> int:
-    if key == GROWS:
-        return 6
-    if key in MYDB or (key, word) == TRACK or "finale" in (word, note):
-        return 5
-    if word in OF_THE_PATH:
-        return 5 if _TIME in note else 4
-    if isinstance(key, str):
-        return 3 if key in CASES else 2
-    return 1
+    """Return the oldest format that can hold this entry."""
+    of_exercise = 1 if isinstance(key, int) else _FORMAT_OF_NAME.get(key, 2)
+    if (key, word) == TRACK or "finale" in (word, note) or (word in OF_THE_PATH and _TIME in note):
+        return max(of_exercise, 5)
+    return max(of_exercise, 4) if word in OF_THE_PATH else of_exercise

@@ -14,11 +14,10 @@ from __future__ import annotations
 from pathlib import Path
 
 from kvlab.course.digests import names_code, names_text, same_code, version_of
-from kvlab.course.exercise_interface import Exercise, mydb
+from kvlab.course.exercise_interface import Exercise
 from kvlab.course.progress import checkpoints
 from kvlab.course.progress.file import FROM
 from kvlab.course.progress.locking import locked
-from kvlab.course.projects.project import MYDB_STEPS
 from kvlab.course.workspace import Updated, Workspace, free_name
 from kvlab.errors import UserError
 from kvlab.text.textfile import read_text, text_of
@@ -33,7 +32,7 @@ def begin(mine: Workspace, of: Exercise) -> bool:
 
     Raises UserError or OSError.
     """
-    if of.key not in MYDB_STEPS:
+    if not of.starts_as_copy:
         return False
     mine.keep_track()
     (folder := mine.chapter_folder(of)).mkdir(parents=True, exist_ok=True)
@@ -55,20 +54,15 @@ def reset(mine: Workspace, of: Exercise, *, ours: bool = False) -> Path | None:
         return _copy(mine, of, ours=ours)
 
 
-def step_before(of: Exercise) -> Exercise | None:
-    number = MYDB_STEPS.index(str(of.key))
-    return mydb(number) if number else None
-
-
 def yours_before(mine: Workspace, of: Exercise) -> Exercise | None:
     """Return the step before, if the reader has a file of it. A copy that they only looked at is none."""
-    before = step_before(of)
+    before = of.previous
     return before if before and (mine.has_begun(before) or _passes(mine, before)) else None
 
 
 def origin(mine: Workspace, of: Exercise) -> str:
     """Say what the reader's file began as. "" if that isn't known, as in a file from elsewhere."""
-    words, before = _origin_words(mine, of), step_before(of)
+    words, before = _origin_words(mine, of), of.previous
     if not words:
         return ""
     if before is None:
@@ -85,12 +79,12 @@ def origin(mine: Workspace, of: Exercise) -> str:
 
 def earlier_text(mine: Workspace | None, of: Exercise) -> str:
     """Return the file that this step of mydb builds on: the one it began as. "" if there is none."""
-    if mine is None or of.key not in MYDB_STEPS:
+    if mine is None or not of.starts_as_copy:
         return ""
     if OURS in _origin_words(mine, of):
         return of.starter_text
     try:
-        return read_text(mine.chapter_folder(before) / before.piece) if (before := step_before(of)) else ""
+        return read_text(mine.chapter_folder(before) / before.piece) if (before := of.previous) else ""
     except (OSError, UserError):  # it only helps to choose the lines of a report
         return ""
 
@@ -109,12 +103,12 @@ def _passes(mine: Workspace, of: Exercise) -> bool:
 
 def _came_with_the_workspace(mine: Workspace, of: Exercise) -> bool:
     """Return whether this is the first step's file, and the reader hasn't opened that step yet."""
-    return step_before(of) is None and not _origin_words(mine, of) and not mine.has_begun(of)
+    return of.previous is None and not _origin_words(mine, of) and not mine.has_begun(of)
 
 
 def _was_copied_too_early(mine: Workspace, of: Exercise) -> bool:
     """Return whether the reader only had a look at this step, and has finished the one before since."""
-    words, before = _origin_words(mine, of), step_before(of)
+    words, before = _origin_words(mine, of), of.previous
     if before is None or not words or CHOSEN in words or (of.key, "build") in mine.noted():
         return False
     copy = read_text(mine.piece(of))

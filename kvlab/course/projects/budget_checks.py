@@ -11,7 +11,7 @@ from statistics import median
 from kvlab.copies import Key
 from kvlab.course.engine.harness import CALM, CheckedCluster, CheckRun
 from kvlab.course.engine.traffic import recording, with_its_cause
-from kvlab.course.projects.project import CheckSpec
+from kvlab.course.projects.project_file import ProjectCheck
 from kvlab.course.projects.scripted_checks import read_everywhere, restart_all, stocked
 from kvlab.explain import violation as v
 from kvlab.script.commands import Delete, Put, Slow
@@ -21,7 +21,7 @@ CARTS = 400
 """How many keys the data has. Their names are the same for each seed, so a hash has no good or bad day."""
 CART_BYTES = 1500
 """The random bytes in each value. No packing makes it smaller than that."""
-TABLES = ("store", "own", "own log")
+
 """Where `store`, `disk` and `disk.log` are on a node's disk."""
 DELETED = range(11, 17)
 """The numbers of the carts that customers delete."""
@@ -30,8 +30,8 @@ REQUESTS_EACH = 7
 """How many requests each server gets when we count messages or take the time."""
 
 
-def data(check_run: CheckRun, _: CheckSpec) -> None:
-    most, random = check_run.project.data_percent, check_run.random
+def data(check_run: CheckRun, _: ProjectCheck) -> None:
+    most, random = check_run.requirements.data_percent, check_run.random
     assert most is not None
     carts = {b"cart:%d" % one: urlsafe_b64encode(random.randbytes(CART_BYTES)) for one in range(1, CARTS + 1)}
     with check_run.ready_cluster() as shop:
@@ -63,29 +63,24 @@ def _fullest(shop: CheckedCluster, carts: Mapping[Key, bytes]) -> tuple[float, N
     """
     shares = []
     for node in shop.check_run.nodes:
-        rows = on_disk(shop, node)
+        rows = shop.disk_bytes(node)
         copies = [count for value in carts.values() if (count := rows.count(value))]
         other_bytes = len(rows) - sum(copies) * len(urlsafe_b64encode(bytes(CART_BYTES)))
-        hidden = max(0, other_bytes - CARTS * shop.project.notes_bytes) / CART_BYTES
+        hidden = max(0, other_bytes - CARTS * shop.requirements.notes_bytes) / CART_BYTES
         shares.append((min(100, 100 * (len(copies) + hidden) / CARTS), node))
     return max(shares, key=lambda pair: pair[0])
 
 
-def on_disk(shop: CheckedCluster, node: NodeName) -> bytes:
-    disk = shop.world.disks[shop.world.info(node.name).node]
-    return b"".join(key + row for table in TABLES for key, row in disk.kept(table).items())
-
-
-def frees(check_run: CheckRun, _: CheckSpec) -> None:
+def frees(check_run: CheckRun, _: ProjectCheck) -> None:
     """Deleted keys leave the disks. A note about one or two of them, such as the last one, may stay."""
-    keys, free_s = [b"cart:%d" % number for number in DELETED], check_run.project.free_s
+    keys, free_s = [b"cart:%d" % number for number in DELETED], check_run.requirements.free_s
     with check_run.ready_cluster() as shop:
         for key, node in zip(keys, cycle(check_run.nodes)):
             shop.write(key, node)
             shop.do(Delete(key, node))
         shop.wait(1000 * free_s)
         for node in check_run.nodes:
-            left = [key for key in keys if key in on_disk(shop, node)]
+            left = [key for key in keys if key in shop.disk_bytes(node)]
             if len(left) > len(keys) // 2:
                 first, waited_ms = v.text(left[0]), 1000 * free_s
                 raise shop.failure(
@@ -93,8 +88,8 @@ def frees(check_run: CheckRun, _: CheckSpec) -> None:
                 )
 
 
-def idle(check_run: CheckRun, _: CheckSpec) -> None:
-    most = check_run.project.idle_messages
+def idle(check_run: CheckRun, _: ProjectCheck) -> None:
+    most = check_run.requirements.idle_messages
     assert most is not None
     with check_run.ready_cluster() as shop:
         read_everywhere(shop, stocked(shop, CARTS // 2)[:2], check_run.nodes)
@@ -110,8 +105,8 @@ def idle(check_run: CheckRun, _: CheckSpec) -> None:
             )
 
 
-def messages(check_run: CheckRun, _: CheckSpec) -> None:
-    most = check_run.project.messages
+def messages(check_run: CheckRun, _: ProjectCheck) -> None:
+    most = check_run.requirements.messages
     assert most is not None
     with check_run.ready_cluster() as shop:
         with recording(shop.world) as traffic:
@@ -123,8 +118,8 @@ def messages(check_run: CheckRun, _: CheckSpec) -> None:
             raise shop.failure(with_its_cause(busy, [one for one in traffic if one.op in changes]))
 
 
-def time(check_run: CheckRun, _: CheckSpec) -> None:
-    best_ms, worst_ms = check_run.project.best_ms, check_run.project.worst_ms
+def time(check_run: CheckRun, _: ProjectCheck) -> None:
+    best_ms, worst_ms = check_run.requirements.best_ms, check_run.requirements.worst_ms
     assert best_ms is not None
     assert worst_ms is not None
     with check_run.ready_cluster() as shop:
@@ -177,7 +172,7 @@ def messages_of_a_change(shop: CheckedCluster) -> float:
 
 def times_of_a_change(shop: CheckedCluster) -> dict[NodeName, float]:
     """Return the median ms of a change at each server, on a network so slow that only its hops count."""
-    key, hop_ms = _used_key(shop), shop.project.hop_ms
+    key, hop_ms = _used_key(shop), shop.requirements.hop_ms
     for node in shop.check_run.nodes:
         shop.do(Slow(node, None, (hop_ms, 0)))
     shop.situation, shop.answer_ms = f"each message takes {hop_ms} ms longer", shop.world.call_timeout_ms

@@ -5,7 +5,7 @@ from __future__ import annotations
 from itertools import cycle
 
 from kvlab.course.engine.harness import CheckedCluster, CheckRun
-from kvlab.course.projects.project import FAULTS, CheckKind, CheckSpec
+from kvlab.course.projects.project_file import FAULTS, CheckKind, ProjectCheck
 from kvlab.course.projects.scripted_checks import (
     KEYS,
     bring_back,
@@ -29,7 +29,7 @@ REPAIR_DELAY_MS = 30
 """How long a message of a repair is on its way, while a customer writes again."""
 
 
-def same_values(check_run: CheckRun, _: CheckSpec) -> None:
+def same_values(check_run: CheckRun, _: ProjectCheck) -> None:
     """A value comes again: under its key, under another key, and after a newer one."""
     with check_run.ready_cluster() as shop:
         pairs = [(node, other) for node, other, *_rest in turns(check_run.nodes)]
@@ -40,8 +40,10 @@ def same_values(check_run: CheckRun, _: CheckSpec) -> None:
             for key, (node, _other) in [*places.items()] * times:
                 shop.write(key, node, value)
             shop.agree()
-        if SAME in check_run.project.promises:  # equal stores don't show whether the last writes have spread
-            shop.wait(1000 * check_run.project.agree_s)
+        if (
+            SAME in check_run.requirements.promises
+        ):  # equal stores don't show whether the last writes have spread
+            shop.wait(1000 * check_run.requirements.agree_s)
         for next_value in (shop.new_value(), value):
             for key, (_node, other) in places.items():
                 shop.write(key, other, next_value)
@@ -49,9 +51,9 @@ def same_values(check_run: CheckRun, _: CheckSpec) -> None:
             read_everywhere(shop, [*places], check_run.nodes)
 
 
-def same_payments(check_run: CheckRun, _: CheckSpec) -> None:
+def same_payments(check_run: CheckRun, _: ProjectCheck) -> None:
     """Two customers pay the same amount from one card: one after the other, and at once."""
-    for gap_ms in (2 * check_run.project.answer_ms, 0):
+    for gap_ms in (2 * check_run.requirements.answer_ms, 0):
         with check_run.ready_cluster() as shop:
             shop.situation = "two customers pay the same amount from one card, which is then filled again"
             [key] = shop.new_keys(1)
@@ -62,7 +64,7 @@ def same_payments(check_run: CheckRun, _: CheckSpec) -> None:
                 shop.do(Check(LINEAR))
 
 
-def long_outage(check_run: CheckRun, spec: CheckSpec) -> None:
+def long_outage(check_run: CheckRun, spec: ProjectCheck) -> None:
     """Servers miss hundreds of keys, or are away for long. Each key is written once, so no write heals it."""
     fault = next((fault for fault in spec.faults if fault in FAULTS[CheckKind.RETURNS]), Fault.RESTART)
     gone, rest = check_run.nodes[: spec.away], check_run.nodes[spec.away :]
@@ -83,7 +85,7 @@ def long_outage(check_run: CheckRun, spec: CheckSpec) -> None:
             shop.agree()
 
 
-def one_restart(check_run: CheckRun, _: CheckSpec) -> None:
+def one_restart(check_run: CheckRun, _: ProjectCheck) -> None:
     """Only one server restarts, so the others still remember what they knew of it."""
     with check_run.ready_cluster() as shop:
         [key] = shop.new_keys(1)
@@ -99,7 +101,7 @@ def one_restart(check_run: CheckRun, _: CheckSpec) -> None:
             read_everywhere(shop, [key], check_run.nodes)
 
 
-def write_in_repair(check_run: CheckRun, _: CheckSpec) -> None:
+def write_in_repair(check_run: CheckRun, _: ProjectCheck) -> None:
     """A key changes again when its older value has just reached another server, whose answer isn't back."""
     with check_run.ready_cluster() as shop:
         for node, key in zip(check_run.nodes, shop.new_keys(len(check_run.nodes)), strict=True):
@@ -116,4 +118,6 @@ def write_in_repair(check_run: CheckRun, _: CheckSpec) -> None:
 
 def _until_another_saves(shop: CheckedCluster, node: NodeName) -> None:
     shop.saved.clear()
-    shop.until(lambda: bool(shop.saved - {node.name}), REPAIR_DELAY_MS // 2, within_s=shop.project.agree_s)
+    shop.until(
+        lambda: bool(shop.saved - {node.name}), REPAIR_DELAY_MS // 2, within_s=shop.requirements.agree_s
+    )

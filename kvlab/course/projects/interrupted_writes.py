@@ -5,7 +5,7 @@ from __future__ import annotations
 from itertools import product
 
 from kvlab.course.engine.harness import CheckedCluster, CheckRun, Nodes
-from kvlab.course.projects.project import CheckSpec
+from kvlab.course.projects.project_file import ProjectCheck
 from kvlab.course.projects.scripted_checks import bring_back, serve
 from kvlab.promises import LINEAR, Fault
 from kvlab.script import commands
@@ -16,12 +16,12 @@ KEY, FIRST, SECOND, LAST = b"account:42", b"100", b"70", b"40"
 """The last value is less than the one before it, so it loses if two versions are equal."""
 
 
-def half_write(check_run: CheckRun, _: CheckSpec) -> None:
+def half_write(check_run: CheckRun, _: ProjectCheck) -> None:
     """One type of message reaches only the busiest server. The writer restarts, and may write again."""
     (busiest, *others, writer), kinds = _validate(check_run)
     for kind, writes_again in product(kinds, (False, True)):
         with check_run.ready_cluster() as shop:
-            shop.do(Skew(busiest, 1000 * check_run.project.skew_s))
+            shop.do(Skew(busiest, 1000 * check_run.requirements.skew_s))
             shop.insist(Put(KEY, FIRST, busiest))
             shop.situation = f"a write's `{kind}` has reached only {busiest}, and {writer} has restarted"
             for node in (*others, writer):
@@ -35,13 +35,13 @@ def half_write(check_run: CheckRun, _: CheckSpec) -> None:
             _read_apart(shop, [busiest], writer)  # a repair that the read didn't wait for is lost
 
 
-def second_fault(check_run: CheckRun, _: CheckSpec) -> None:
+def second_fault(check_run: CheckRun, _: ProjectCheck) -> None:
     """One type of message reaches only the busiest server, and the repair of that goes wrong too."""
     ranked, kinds = _validate(check_run)
     for kind, mishap in product(kinds, (_failed_write_back, _overtaken_retry)):
         with check_run.ready_cluster() as shop:
             shop.insist(Put(KEY, FIRST, ranked[0]))
-            shop.wait(check_run.project.answer_ms)
+            shop.wait(check_run.requirements.answer_ms)
             mishap(shop, kind, ranked)
 
 
@@ -56,7 +56,7 @@ def _failed_write_back(shop: CheckedCluster, kind: str, ranked: Nodes) -> None:
 
 def _overtaken_retry(shop: CheckedCluster, kind: str, ranked: Nodes) -> None:
     busiest, *others, writer = ranked
-    step_ms = max(1, shop.project.timeout_ms // 8)
+    step_ms = max(1, shop.requirements.timeout_ms // 8)
     shop.situation = f"a write's first `{kind}` has reached only {busiest}, and a newer write follows at once"
     for node in others:
         shop.do(Hold(kind, writer, node, ms=step_ms, lost=True))
@@ -66,7 +66,7 @@ def _overtaken_retry(shop: CheckedCluster, kind: str, ranked: Nodes) -> None:
     shop.do(Check(LINEAR))
 
 
-def old_value(check_run: CheckRun, _: CheckSpec) -> None:
+def old_value(check_run: CheckRun, _: ProjectCheck) -> None:
     """One replica misses a write. Then its old value is written again, and reaches only a second replica.
 
     These two have the same value now, under different versions. A third one has the value in between.
@@ -75,14 +75,14 @@ def old_value(check_run: CheckRun, _: CheckSpec) -> None:
     for kind in kinds:
         with check_run.ready_cluster() as shop:
             shop.insist(Put(KEY, FIRST, check_run.nodes[0]))
-            shop.wait(check_run.project.answer_ms)
+            shop.wait(check_run.requirements.answer_ms)
             behind, ahead, third, *_rest = dict.fromkeys([*shop.keepers(KEY), *check_run.nodes])
             shop.situation = (
                 f"{behind} has missed a write, and the next write's `{kind}` reached only {ahead}"
             )
             shop.cut([behind])
             shop.insist(Put(KEY, SECOND, ahead))
-            shop.wait(check_run.project.answer_ms)
+            shop.wait(check_run.requirements.answer_ms)
             for node in check_run.nodes:
                 if node != ahead:
                     shop.do(Hold(kind, receiver=node, lost=True, name="half"))
@@ -91,11 +91,11 @@ def old_value(check_run: CheckRun, _: CheckSpec) -> None:
             _read_apart(shop, [ahead], third)
 
 
-def late_copy(check_run: CheckRun, _: CheckSpec) -> None:
+def late_copy(check_run: CheckRun, _: ProjectCheck) -> None:
     """All messages of a change arrive once more, when the key has its earlier value again."""
     (busiest, *_others, quietest), _kinds = _validate(check_run)
-    conditions = [None, (FIRST,)] if check_run.project.cas else [None]
-    answer_ms = check_run.project.answer_ms
+    conditions = [None, (FIRST,)] if check_run.requirements.cas else [None]
+    answer_ms = check_run.requirements.answer_ms
     for via, only_if in product((quietest, busiest), conditions):
         with check_run.ready_cluster() as shop:
             shop.insist(Put(KEY, FIRST, via))
@@ -108,15 +108,16 @@ def late_copy(check_run: CheckRun, _: CheckSpec) -> None:
             shop.do(Check(LINEAR))
 
 
-def cut_off(check_run: CheckRun, _: CheckSpec) -> None:
+def cut_off(check_run: CheckRun, _: ProjectCheck) -> None:
     """Ask a server that was just cut off, as soon as the others have taken a write."""
     ranked, _kinds = _validate(check_run)
-    for old, pays, paused in product(ranked[:2], sorted({False, check_run.project.cas}), (False, True)):
+    for old, pays, paused in product(ranked[:2], sorted({False, check_run.requirements.cas}), (False, True)):
         with check_run.ready_cluster() as shop:
             few, rest = _cut_minority(shop, old, ranked)
             sleepers = [old] if paused else []
             shop.do(
-                *(Skew(node, -1000 * check_run.project.skew_s) for node in sleepers), *map(Pause, sleepers)
+                *(Skew(node, -1000 * check_run.requirements.skew_s) for node in sleepers),
+                *map(Pause, sleepers),
             )
             shop.insist(Put(KEY, SECOND, rest[0]))
             shop.do(*map(commands.Resume, sleepers))
@@ -126,7 +127,7 @@ def cut_off(check_run: CheckRun, _: CheckSpec) -> None:
                 serve(shop, shop.new_keys(len(check_run.nodes)), check_run.nodes)
 
 
-def takeover(check_run: CheckRun, _: CheckSpec) -> None:
+def takeover(check_run: CheckRun, _: ProjectCheck) -> None:
     """Two majorities share a server, which restarts between them: after a takeover, or during one."""
     ranked, _kinds = _validate(check_run)
     with check_run.ready_cluster() as shop:

@@ -10,8 +10,8 @@ import msgspec
 
 from kvlab.course.engine.harness import CheckFailed, CheckRun
 from kvlab.course.engine.run_checks import cluster_of
+from kvlab.course.engine.suite import CheckSuite
 from kvlab.course.projects import budget_checks, scripted_checks
-from kvlab.course.projects.project import Project
 from kvlab.promises import Fault
 from kvlab.usercode.load_file import PieceError
 
@@ -34,21 +34,21 @@ class Figures(msgspec.Struct, frozen=True):
     hop_ms: float
 
 
-def figures(project: Project, piece: Path, seed: int = 1) -> Figures | None:
+def figures(suite: CheckSuite, piece: Path, seed: int = 1) -> Figures | None:
     """Measure a design. None if it doesn't run, or answers wrongly or not at all on a good day."""
     try:
-        check_run = CheckRun(project, cluster_of(project, piece, seed))
+        check_run = CheckRun(suite, cluster_of(suite, piece, seed))
         with check_run.ready_cluster() as shop:
             messages, idle = budget_checks.messages_of_a_change(shop), budget_checks.idle_messages(shop)
             ms = median(budget_checks.times_of_a_change(shop).values())
         if len(check_run.calm.misses) == check_run.calm.asked:
             return None
-        days = (Fault.DEATH, 1), (Fault.PARTITION, (project.nodes - 1) // 2), (None, 0)
-        shares = [_available_percent(CheckRun(project, check_run.config), *day) for day in days]
+        days = (Fault.DEATH, 1), (Fault.PARTITION, (suite.nodes - 1) // 2), (None, 0)
+        shares = [_available_percent(CheckRun(suite, check_run.config), *day) for day in days]
     except (CheckFailed, PieceError, SystemExit):
         return None
     return Figures(
-        *(round(figure, 1) for figure in (mean(shares), *shares, messages, idle, ms, project.hop_ms))
+        *(round(figure, 1) for figure in (mean(shares), *shares, messages, idle, ms, suite.hop_ms))
     )
 
 

@@ -1,116 +1,40 @@
-"""Project: what its file says. docs/own-project.md explains it.
-
-Ours are in chapters/projects/ and chapters/cases/.
-"""
+"""Project and Case: the exercises that a project's file declares, such as those in chapters/projects/."""
 
 from __future__ import annotations
 
 import re
-from enum import StrEnum
+from collections.abc import Collection
 from functools import partial
+from importlib import import_module
 from pathlib import Path
-from typing import Annotated, Literal
+from typing import TYPE_CHECKING, ClassVar
 
-import msgspec
-from msgspec import Meta
+from msgspec.structs import asdict, replace
 
-from kvlab.course.chapters import ExerciseHint
+from kvlab.course.design_exercise import DesignExercise
+from kvlab.course.engine.check_parts import Part
+from kvlab.course.engine.requirements import STRETCHES, WAIT_STEPS
+from kvlab.course.exercise_interface import ExerciseHint
 from kvlab.course.projects import starters
 from kvlab.course.projects.attacks.schema import AttackSpec
-from kvlab.course.projects.toml_errors import Mistake, Text, read_file
-from kvlab.errors import UserError, listed
-from kvlab.promises import BACK, LINEAR, SAME, SIBLINGS, Fault
+from kvlab.course.projects.project_file import FORMAT, CheckKind, ProjectCheck, ProjectFile, validate
+from kvlab.course.projects.registry import CASES, PROJECT_ENDING, PROJECTS
+from kvlab.course.projects.toml_errors import Mistake, read_file
+from kvlab.course.verdict import CaseVerdict, ProjectVerdict, Verdict
+from kvlab.errors import UserError
+from kvlab.explain import violation as v
 from kvlab.script.find_demos import chapters_folder
+from kvlab.stage import TAKE_A_CONTEXT, Stage
+from kvlab.text.textfile import read_text
+from kvlab.usercode.load_file import PieceError
 
-FORMAT = 3
-"""A file may name it: `format = 3`. 2 adds casts, siblings and two trials, and 3 a cast's `seed`."""
+if TYPE_CHECKING:
+    from kvlab.course.engine.harness import CheckRun
 
-OURS = ("always-open", "too-big", "gift-card")
-CASES = (
-    "stale-cache", "all-gone", "moving-day", "two-disks", "never-agree",
-    "dropped-write", "still-down", "two-owners", "zombie",
-)  # fmt: skip
-"""One for each chapter, from the first on."""
-MYDB = tuple(f"mydb-{chapter}" for chapter in range(1, 10))
-"""The reader's own database after each chapter: see course/mydb/."""
-GROWS = "mydb-grows"
-"""The optional step of the finale. It belongs to no chapter's Build, and is graded only if it's named."""
-MYDB_STEPS = (*MYDB, GROWS)
-"""All files of the reader's database. Each begins as a copy of the one before."""
-
-Ms = Annotated[int, Meta(ge=1, le=10_000)]
-Seconds = Annotated[int, Meta(ge=0, le=30)]
-Percent = Annotated[int, Meta(ge=1, le=100)]
-Count = Annotated[int, Meta(ge=0)]
-Promise = Literal[
-    "linearizable", "convergence", "read-your-writes", "monotonic-reads", "no-lost-writes", "no-resurrection",
-    "all-siblings",
-]  # fmt: skip
-
-
-class CheckKind(StrEnum):
-    """What a check does."""
-
-    ANSWERS = "answers"
-    SHARES = "shares"
-    PAYS = "pays"
-    RESTART = "restart"
-    AWAY = "away"
-    RETURNS = "returns"
-    ALONE = "alone"
-    CUT_AND_RESTART = "cut-and-restart"
-    CUT_AND_DEATH = "cut-and-death"
-    BAD_NETWORK = "bad-network"
-    CLOCKS = "clocks"
-    SURVIVORS = "survivors"
-    LAST_COPY = "last-copy"
-    HALF_WRITE = "half-write"
-    CUT_OFF = "cut-off"
-    TAKEOVER = "takeover"
-    SECOND_FAULT = "second-fault"
-    LATE_COPY = "late-copy"
-    OLD_VALUE = "old-value"
-    SAME_VALUES = "same-values"
-    SAME_PAYMENTS = "same-payments"
-    LONG_OUTAGE = "long-outage"
-    ONE_RESTART = "one-restart"
-    WRITE_IN_REPAIR = "write-in-repair"
-    SCENARIO = "scenario"
-    RANDOM = "random"
-    DATA = "data"
-    FREES = "frees"
-    IDLE = "idle"
-    MESSAGES = "messages"
-    TIME = "time"
-
-
-FAULTS = {
-    CheckKind.AWAY: (Fault.DEATH, Fault.PARTITION, Fault.PAUSE),
-    CheckKind.RETURNS: (Fault.RESTART, Fault.PARTITION, Fault.PAUSE),
-    CheckKind.RANDOM: tuple(fault for fault in Fault if fault is not Fault.CHANGE),
-}
-"""The trials that take `faults`, and which."""
-
-NUMBERS = {
-    CheckKind.DATA: ("data_percent",),
-    CheckKind.IDLE: ("idle_messages",),
-    CheckKind.MESSAGES: ("messages",),
-    CheckKind.TIME: ("best_ms", "worst_ms"),
-}
-"""The budgets that a trial needs. They have no default."""
-
-OPEN_ONLY = (CheckKind.ALONE, CheckKind.BAD_NETWORK, CheckKind.SURVIVORS, CheckKind.WRITE_IN_REPAIR)
-"""No store with a majority can pass them."""
-SWITCHES = {CheckKind.PAYS: "cas", CheckKind.SAME_PAYMENTS: "cas"} | dict.fromkeys(OPEN_ONLY, "always_open")
-TAKE_AWAY = (CheckKind.AWAY, CheckKind.RETURNS, CheckKind.LAST_COPY)
-LINEAR_ONLY = (
-    CheckKind.HALF_WRITE, CheckKind.CUT_OFF, CheckKind.TAKEOVER, CheckKind.SECOND_FAULT,
-    CheckKind.LATE_COPY, CheckKind.OLD_VALUE,
-)  # fmt: skip
-
-MOVES = (Fault.DELAY, Fault.LOSS, Fault.DUPLICATION, Fault.RESTART)
-"""The faults that the opponent can add to a cast."""
-
+PLAYING = (
+    "You are the network. The game also shows the code, and marks the lines that your move has run, on any "
+    "server. A list below explains what the code uses."
+)
 FINE_PRINT = """
 **The fine print.** Write one `kvlab.Node` in `{piece}`. We run it on {nodes} servers, in the simulator.
 A call between them waits {timeout_ms} ms, unless you say otherwise. If you raise `kvlab.Failed`, no read may
@@ -123,9 +47,6 @@ FINE_PRINT_OF_A_CASE = """
 values. There, a call waits at most {timeout_ms} ms for its answer. Is it homework? You get points once your
 file passes a check that it failed at first.
 """
-WAIT_STEPS = 25
-STRETCHES = 50
-"""Code may use one in this many of a check's steps at a stretch. So an endless loop ends within a second."""
 
 _STARTER = '''"""{title}. Read the letter first: it says what the shop needs."""
 
@@ -149,283 +70,200 @@ _CAS = """
 """
 
 
-class CheckSpec(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """One check of a project's ladder. It's worth one point."""
+class Project(DesignExercise, frozen=True, kw_only=True):
+    """The reader writes a design from scratch, for a list of requirements."""
 
-    name: str
-    rule: Text
-    trial: CheckKind
-    main: bool = False
-    """It's a part of the main promise. If it fails, a piece gets less than half of the points."""
-    faults: tuple[Fault, ...] = ()
-    away: Annotated[int, Meta(ge=1)] = 1
-    """How many servers a fault takes away at once."""
-    seeds: Annotated[int, Meta(ge=1, le=100)] = 1
-    """How many seeds the fuzzer tries, or how often a scenario gets other keys and values."""
-    also: tuple[CheckKind, ...] = ()
-    """More trials that the check must pass. They take no settings of their own."""
-    scenario: str = ""
-    vary: bool | None = None
-    """The scenario also runs with other keys and values. None: it does if the project has a starter."""
-
-
-class Written(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=True):
-    """All that a project's file can say."""
-
-    title: Text
-    piece: str
-    letter: Text
-    promises: tuple[Promise, ...]
-    checks: Annotated[tuple[CheckSpec, ...], Meta(min_length=1, max_length=100)]
-    casts: Annotated[tuple[AttackSpec, ...], Meta(max_length=100)] = ()
-    needs_line: str = ""
-    """What the shop needs, as a list of projects says it."""
-    chapters: tuple[int, ...] = ()
+    checks: tuple[ProjectCheck, ...]
+    casts: tuple[AttackSpec, ...] = ()
     hints: tuple[ExerciseHint, ...] = ()
-    starter: str = ""
-    """The file of a design to begin with."""
-    level: str = ""
-    """The file of a level, in which the player breaks the starter."""
-    after: str = ""
-    """What the reader gets to read when all checks pass."""
-    cas: bool = False
-    always_open: bool = False
-    """Every running server must answer. Otherwise, only those that are connected to a majority."""
-    nodes: Annotated[int, Meta(ge=3, le=9)] = 5
-    replicas: Annotated[int, Meta(ge=1, le=9)] | None = None
-    """The fewest servers that a design may name for a key. None: all with `convergence`, or else one."""
-    timeout_ms: Ms = 200
-    ok_percent: Percent = 95
-    answer_ms: Ms = 100
-    recover_s: Seconds = 3
-    agree_s: Seconds = 5
-    loss_percent: Annotated[int, Meta(ge=0, le=100)] = 30
-    skew_s: Annotated[int, Meta(ge=1, le=3600)] = 60
-    hop_ms: Ms = 20
-    free_s: Annotated[int, Meta(ge=1, le=600)] = 60
-    notes_bytes: Count = 200
-    data_percent: Percent | None = None
-    idle_messages: Count | None = None
-    messages: Count | None = None
-    best_ms: Ms | None = None
-    worst_ms: Ms | None = None
-    steps: Annotated[int, Meta(ge=1000, le=10**9)] = 50_000_000
+    is_teachers: bool = False
+
+    verdict_type: ClassVar[type[Verdict]] = ProjectVerdict
+    always_forbidden = (v.OverBudget, v.Leftovers)  # only the trial that a check is about measures these
 
     @property
-    def deletes(self) -> bool:
-        """Return whether the node must have `delete`."""
-        deleting = re.compile(r"^[ \t]*(at +\S+ +|then +|begin +)?del\s", re.MULTILINE)
-        texts = [check.scenario for check in self.checks]
-        texts += [text for cast in self.casts for text in (cast.setup, cast.scenario, cast.ending)]
-        frees = any(CheckKind.FREES in (check.trial, *check.also) for check in self.checks)
-        return BACK in self.promises or frees or any(map(deleting.search, texts))
+    def key(self) -> str:
+        return self.path.name if self.is_teachers else self.name
 
     @property
-    def has_siblings(self) -> bool:
-        return SIBLINGS in self.promises
+    def found_by(self) -> str:
+        return str(self.path) if self.is_teachers else self.key
 
     @property
-    def features(self) -> tuple[str, ...]:
-        """What a scenario may expect of each design, besides reads, writes and deletes."""
-        asked = {"conditions": self.cas, "contexts": self.has_siblings}
-        return tuple(feature for feature, is_asked in asked.items() if is_asked)
+    def label(self) -> str:
+        return f"project {self.name}"
 
     @property
-    def replicas_min(self) -> int:
-        return self.replicas or (self.nodes if SAME in self.promises else 1)
-
-    def varies(self, check: CheckSpec) -> bool:
-        """Return whether this check has a scenario that also runs with other keys and values."""
-        is_wanted = bool(self.starter) if check.vary is None else check.vary
-        return is_wanted and bool(check.scenario)
-
-
-class Project(Written, frozen=True, kw_only=True):
-    """A project, with the numbers filled into its texts."""
-
-    path: Path
-    fine_print: str
-    starter_text: str
-    starter_file: Path | None = None
-    level_file: Path | None = None
+    def place(self) -> str:
+        return f"projects/{self.name}"
 
     @property
-    def name(self) -> str:
-        return self.path.stem
+    def copies(self) -> dict[str, Path]:
+        if not self.is_teachers:
+            return {}
+        folder = f"{self.name}{starters.COPIES}"
+        return {self.key: self.path} | {f"{folder}/{file.name}": file for file in self.source_files}
+
+    def given_files(self) -> dict[str, str]:
+        return super().given_files() | {name: read_text(file) for name, file in self.copies.items()}
+
+    # The methods below import late, because most commands only list exercises, and need no simulator.
+
+    def check_parts(self, only: Collection[str] | None = None) -> list[Part]:
+        from kvlab.fuzz.search import runs_per_seed
+
+        parts = []
+        for check in self.checks:
+            runs = check.seeds * runs_per_seed(self.nodes) if check.trial is CheckKind.RANDOM else 1
+            if only is None or check.name in only:
+                parts.append(Part(check.name, "", check.rule, runs=runs))
+        return parts
+
+    def import_checks(self) -> None:
+        import_module("kvlab.course.projects.run_trials")
+        import_module("kvlab.course.projects.metrics")
+
+    def run_part(self, part: Part, check_run: CheckRun) -> None:
+        from kvlab.course.projects.run_trials import run_trials
+
+        check = self.checks[self.check_names.index(part.check)]
+        run_trials(check_run, check, self.casts, self.starter_text)
+
+    def measure(self, piece: Path, seed: int) -> dict[str, float]:
+        from kvlab.course.projects.metrics import figures
+
+        found = figures(self, piece, seed)
+        return asdict(found) if found else {}
+
+    def stage_to_check(self, declared: Stage, piece: Path) -> Stage:
+        """Return the declaration with only the required methods, and without the design's own promises."""
+        if self.cas and not declared.conditions:
+            shape = "async def cas(self, key, old, new)"
+            raise PieceError(piece, 0, f"the shop can't take a payment: expected `{shape}`")
+        if self.has_siblings and not declared.contexts:
+            raise PieceError(piece, 0, f"the shop can't tell what a customer has seen. {TAKE_A_CONTEXT}")
+        if self.deletes and not declared.deletes:
+            shape = f"async def delete(self, key{', context' if declared.contexts else ''})"
+            raise PieceError(piece, 0, f"a customer can't delete a key: expected `{shape}`")
+        is_asked = {"deletes": self.deletes, "conditions": self.cas}
+        features = tuple(feature for feature in declared.features if is_asked.get(feature, True))
+        return replace(declared, features=features, promises=(), replicas_min=self.replicas_min)
 
     @property
-    def named_files(self) -> list[Path]:
-        return [file for file in (self.starter_file, self.level_file) if file is not None]
+    def cluster_settings(self) -> dict[str, object]:
+        return super().cluster_settings | {"chance": "named"}
 
     @property
-    def check_names(self) -> list[str]:
-        return [check.name for check in self.checks]
+    def has_fixed_seed(self) -> bool:
+        return bool(self.casts)
+
+
+class Case(Project, frozen=True, kw_only=True):
+    """The reader repairs a design with a bug. It's a project whose file names a `starter`."""
+
+    starter_file: Path
+    level_files: tuple[Path, ...] = ()
+
+    verdict_type = CaseVerdict
+    needs_repair = True
+
+    # To its students, a teacher's case is a project like the teacher's others.
 
     @property
-    def points(self) -> int:
-        return len(self.checks)
+    def label(self) -> str:
+        return super().label if self.is_teachers else f"case {self.name}"
 
     @property
-    def idea(self) -> tuple[str, ...]:
-        return tuple(check.name for check in self.checks if check.main)
+    def place(self) -> str:
+        return super().place if self.is_teachers else f"cases/{self.name}"
 
+    @property
+    def released_file(self) -> Path:
+        return super().released_file if self.is_teachers else self.path.with_name("released.toml")
 
-def projects() -> dict[str, Project]:
-    """Return our projects by name, the easiest first."""
-    return {name: find(name) for name in OURS}
+    @property
+    def source_files(self) -> list[Path]:
+        return [self.starter_file, *self.level_files]
+
+    @property
+    def text_to_repair(self) -> str:
+        return self.starter_text
+
+    def task_sections(self, play: str, repair: str) -> list[str]:
+        play = play or f"Type `kvlab break {self.key} --play`."
+        repair = repair or f"Type `kvlab watch {self.key}`, and edit `{self.piece}`."
+        level = ["## Make it happen", PLAYING, play] if self.has_level else []
+        uses = ["## What the code uses", starters.explained(self.starter_text)]
+        return [*level, "## Repair it", self.needs_line, repair, *uses]
+
+    def measure(self, piece: Path, seed: int) -> dict[str, float]:
+        """Return no figures: all repairs of one starter would have about the same."""
+        return {}
 
 
 def find(name_or_path: str | Path) -> Project:
-    """Return one of our projects, or the one in this file. Raises UserError."""
-    if name_or_path in OURS:
+    """Read one of our projects or cases by its name, or a teacher's from its file. Raises UserError."""
+    if name_or_path in PROJECTS:
         path = chapters_folder() / "projects" / f"{name_or_path}.toml"
     elif name_or_path in CASES:
         path = chapters_folder() / "cases" / name_or_path / f"{name_or_path}.toml"
-    elif (path := Path(name_or_path).expanduser().absolute()).suffix.lower() != ".toml":
+    elif (path := Path(name_or_path).expanduser().absolute()).suffix.lower() != PROJECT_ENDING:
         raise UserError(
-            f"there is no project {name_or_path}. Choose one of {', '.join(OURS)}, or a .toml file"
+            f"there is no project {name_or_path}. Choose one of {', '.join(PROJECTS)}, or a .toml file"
         )
-    finish = partial(_project, path=path, is_ours=name_or_path in CASES)
-    return read_file(path, Written, finish, newest=FORMAT)
+    build = partial(_build_project, path=path, is_teachers=name_or_path not in (*PROJECTS, *CASES))
+    return read_file(path, ProjectFile, build, newest=FORMAT)
 
 
-def _project(written: Written, path: Path, *, is_ours: bool) -> Project:
-    _check_whole(written)
-    for index, check in enumerate(written.checks):
-        _validate_spec(written, index)
-        if check.scenario and not is_ours:  # it needs the simulator, and most commands read all our cases
-            _check_scenario(written, index)
-    for index in range(len(written.casts)):
-        _check_cast(written, index)
-        if not is_ours:
-            _check_lines_of_cast(written, index)
-    fields = msgspec.structs.asdict(written)
-    numbers = {name: f"{of:,}" for name, of in fields.items() if type(of) is int}
-
-    def filled(text: str, *place: str | int) -> str:
-        def number(found: re.Match[str]) -> str:
-            if found[1] not in numbers:
-                raise Mistake(place, f"{found[0]} isn't one of this project's numbers: {', '.join(numbers)}")
-            return numbers[found[1]]
-
-        return re.sub(r"(?<!\{)\{(\w+)\}", number, text).replace("{{", "{").replace("}}", "}").strip()
-
-    stretch = f"{written.steps // STRETCHES:,}"
-    form = FINE_PRINT_OF_A_CASE if written.starter else FINE_PRINT
-    fine_print = form.format(piece=written.piece, wait_steps=WAIT_STEPS, stretch=stretch, **numbers)
+def _build_project(settings: ProjectFile, path: Path, *, is_teachers: bool) -> Project:
+    """Validate a file's settings, and return their Project or Case, with the numbers in its texts."""
+    validate(settings, parses_scenarios=is_teachers)  # most commands read all of ours
+    fields = asdict(settings)
+    numbers = {name: f"{value:,}" for name, value in fields.items() if type(value) is int}
     for name in ("letter", "needs_line", "after"):
-        fields[name] = filled(fields[name], name)
+        fields[name] = _fill_in_numbers(fields[name], numbers, name)
     fields["checks"] = tuple(
-        msgspec.structs.replace(check, rule=filled(check.rule, "checks", index, "rule"))
-        for index, check in enumerate(written.checks)
+        replace(
+            check,
+            rule=_fill_in_numbers(check.rule, numbers, "checks", index, "rule"),
+            vary=settings.varies(check),
+        )
+        for index, check in enumerate(settings.checks)
     )
     fields["hints"] = tuple(
-        ExerciseHint(hint.title, filled(hint.text, "hints", index, "text"))
-        for index, hint in enumerate(written.hints)
+        ExerciseHint(hint.title, _fill_in_numbers(hint.text, numbers, "hints", index, "text"))
+        for index, hint in enumerate(settings.hints)
     )
-    if written.starter:
-        fields["starter_file"] = starters.named_file(path, "starter", written.starter, ".py")
-    if written.level:
-        fields["level_file"] = starters.named_file(path, "level", written.level, ".toml")
-    text = starters.starter_in(fields["starter_file"]) if written.starter else _empty_node(written)
-    return Project(**fields, path=path, fine_print=fine_print.strip(), starter_text=text)
+    starter, level = fields.pop("starter"), fields.pop("level")
+    form, stretch = FINE_PRINT_OF_A_CASE if starter else FINE_PRINT, f"{settings.steps // STRETCHES:,}"
+    fine_print = form.format(piece=settings.piece, wait_steps=WAIT_STEPS, stretch=stretch, **numbers).strip()
+    fields |= {
+        "path": path,
+        "is_teachers": is_teachers,
+        "deletes": settings.deletes,
+        "fine_print": fine_print,
+    }
+    if not starter:
+        return Project(**fields, starter_text=_empty_node(settings))
+    starter_file = starters.named_file(path, "starter", starter, ".py")
+    level_files = (starters.named_file(path, "level", level, ".toml"),) if level else ()
+    text = starters.starter_in(starter_file)
+    return Case(**fields, starter_text=text, starter_file=starter_file, level_files=level_files)
 
 
-def _empty_node(written: Written) -> str:
-    title = written.title.replace("\\", "").replace('"', "'")
-    text = _STARTER + (_DELETE if written.deletes else "") + (_CAS if written.cas else "")
-    return text.format(title=title, context=", context" if written.has_siblings else "")
+def _fill_in_numbers(text: str, numbers: dict[str, str], *place: str | int) -> str:
+    """Replace each `{name}` in a text by that number. Raises Mistake at this `place` for an unknown name."""
+
+    def look_up(found: re.Match[str]) -> str:
+        if found[1] not in numbers:
+            raise Mistake(place, f"{found[0]} isn't one of this project's numbers: {', '.join(numbers)}")
+        return numbers[found[1]]
+
+    return re.sub(r"(?<!\{)\{(\w+)\}", look_up, text).replace("{{", "{").replace("}}", "}").strip()
 
 
-def _check_whole(written: Written) -> None:
-    if not re.fullmatch(r"[A-Za-z]\w*\.py", written.piece, re.ASCII):
-        raise Mistake(("piece",), "expected a file's name without a folder, such as gift_card.py")
-    if written.level and not written.starter:
-        raise Mistake(("level",), 'a level needs a design to break. Name one: starter = "starter.py"')
-    if not written.promises:
-        raise Mistake(("promises",), f"expected at least one, such as {LINEAR}, or any read would be right")
-    if LINEAR not in written.promises and SAME not in written.promises and not written.starter:
-        raise Mistake(("promises",), f"expected {LINEAR} or {SAME} among them, or any read would be right")
-    if written.always_open and LINEAR in written.promises:
-        raise Mistake(("always_open",), f"no store is {LINEAR} and also answers on both sides of a cut")
-    if written.has_siblings and LINEAR in written.promises:
-        raise Mistake(("promises",), f"with {SIBLINGS}, a key has several values. That isn't {LINEAR}")
-    if written.has_siblings and not any(map(_judges_siblings, written.checks)):
-        how = f"Add one with the trial {CheckKind.RANDOM}, or a scenario with `check {SIBLINGS}`"
-        raise Mistake(("promises",), f"no check would notice a lost sibling. {how}")
-    if written.replicas_min > written.nodes:
-        raise Mistake(("replicas",), f"expected at most {written.nodes}, because there are no more servers")
-    if written.cas and LINEAR not in written.promises:
-        raise Mistake(("cas",), f"`cas` needs {LINEAR} among the promises")
-
-
-def _judges_siblings(check: CheckSpec) -> bool:
-    return check.trial is CheckKind.RANDOM or bool(re.search(rf"check\s+{SIBLINGS}", check.scenario))
-
-
-def _validate_spec(written: Written, index: int) -> None:
-    check = written.checks[index]
-    allowed = FAULTS.get(check.trial, ())
-    most_away = written.nodes - 1 if written.always_open else (written.nodes - 1) // 2
-
-    def mistake(field: str, what: str) -> Mistake:
-        return Mistake(("checks", index, field), what)
-
-    if not re.fullmatch(r"[a-z][a-z0-9_]*", check.name):
-        raise mistake("name", "expected small letters, digits and _, such as survives_a_cut")
-    if check.name in [earlier.name for earlier in written.checks[:index]]:
-        raise mistake("name", f"an earlier check is called {check.name} too")
-    if set(check.faults) - set(allowed) or (
-        check.trial in (CheckKind.AWAY, CheckKind.RETURNS) and not check.faults
-    ):
-        takes = f"some of these faults: {', '.join(allowed)}" if allowed else "no faults"
-        raise mistake("faults", f"the trial {check.trial} takes {takes}")
-    if check.away != 1 and check.trial not in TAKE_AWAY:
-        raise mistake("away", f"only the trials {listed(TAKE_AWAY)} take this")
-    if check.away > most_away:
-        raise mistake("away", f"at most {most_away} of the {written.nodes} servers can be away")
-    if check.vary is not None and check.trial is not CheckKind.SCENARIO:
-        raise mistake("vary", f"only the trial {CheckKind.SCENARIO} takes this")
-    if check.seeds != 1 and check.trial is not CheckKind.RANDOM and not written.varies(check):
-        raise mistake("seeds", f"only the trial {CheckKind.RANDOM} takes this, and a scenario with `vary`")
-    if bool(check.scenario) != (check.trial is CheckKind.SCENARIO):
-        raise mistake("scenario", f"the trial {CheckKind.SCENARIO} needs this, and no other takes it")
-    for field, trial in [("trial", check.trial), *(("also", trial) for trial in check.also)]:
-        if field == "also" and trial in (*FAULTS, CheckKind.SCENARIO):
-            raise mistake(field, f"{trial} has settings of its own, so it needs a check of its own")
-        if trial in SWITCHES and not getattr(written, SWITCHES[trial]):
-            raise mistake(field, f"{trial} needs `{SWITCHES[trial]} = true` at the top of the file")
-        if trial in LINEAR_ONLY and LINEAR not in written.promises:
-            raise mistake(field, f"{trial} needs {LINEAR} among the promises")
-        for number in NUMBERS.get(trial, ()):
-            if getattr(written, number) is None:
-                raise mistake(field, f"{trial} needs a number for `{number}` at the top of the file")
-
-
-def _check_scenario(written: Written, index: int) -> None:
-    from kvlab.course.projects.teacher_scenario import problem_in  # a list of projects needs no simulator
-
-    check = written.checks[index]
-    if problem := problem_in(check.scenario, written.nodes, written.features, varies=written.varies(check)):
-        raise Mistake(("checks", index, "scenario"), problem[1], inner_line=problem[0])
-
-
-def _check_cast(written: Written, index: int) -> None:
-    cast = written.casts[index]
-    names = [check.name for check in written.checks]
-    nodes = [f"n{number}" for number in range(1, written.nodes + 1)]
-    if cast.check not in names:
-        raise Mistake(("casts", index, "check"), f"expected the name of a check: {', '.join(names)}")
-    if set(cast.faults) - set(MOVES):
-        what = f"the opponent takes some of these faults: {', '.join(MOVES)}. Write others as lines"
-        raise Mistake(("casts", index, "faults"), what)
-    if set(cast.turns) - set(nodes) or len(set(cast.turns)) < len(cast.turns):
-        raise Mistake(("casts", index, "turns"), f"expected some of {', '.join(nodes)}, each at most once")
-
-
-def _check_lines_of_cast(written: Written, index: int) -> None:
-    from kvlab.course.projects.attacks.scenario import problem_in  # a list of projects needs no simulator
-
-    if problem := problem_in(written.casts[index], written.nodes, written.features):
-        part, line, what = problem
-        raise Mistake(("casts", index, part), what, inner_line=line)
+def _empty_node(settings: ProjectFile) -> str:
+    """Return the starter of a project: a class whose required methods aren't written yet."""
+    title = settings.title.replace("\\", "").replace('"', "'")
+    text = _STARTER + (_DELETE if settings.deletes else "") + (_CAS if settings.cas else "")
+    return text.format(title=title, context=", context" if settings.has_siblings else "")

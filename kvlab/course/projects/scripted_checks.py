@@ -7,7 +7,7 @@ from itertools import combinations, cycle, product
 
 from kvlab.copies import Key
 from kvlab.course.engine.harness import AS_WRITTEN, CALM, CheckedCluster, CheckRun, Nodes
-from kvlab.course.projects.project import CheckSpec
+from kvlab.course.projects.project_file import ProjectCheck
 from kvlab.course.projects.scenario_variants import varied
 from kvlab.course.projects.teacher_scenario import parsed
 from kvlab.explain import violation as v
@@ -29,7 +29,7 @@ OUTAGE_MS = 5000
 """How long an outage lasts at least. By then, a design has noticed it, and a few retries are used up."""
 
 
-def answers(check_run: CheckRun, _: CheckSpec) -> None:
+def answers(check_run: CheckRun, _: ProjectCheck) -> None:
     with check_run.ready_cluster() as shop:
         for key, node in zip(shop.new_keys(KEYS), cycle(check_run.nodes)):
             shop.read(key, node)
@@ -38,7 +38,7 @@ def answers(check_run: CheckRun, _: CheckSpec) -> None:
                 shop.read(key, node)
 
 
-def shares(check_run: CheckRun, _: CheckSpec) -> None:
+def shares(check_run: CheckRun, _: ProjectCheck) -> None:
     with check_run.ready_cluster() as shop:
         keys = shop.new_keys(2)
         for node in [*check_run.nodes, *reversed(check_run.nodes)]:
@@ -48,7 +48,7 @@ def shares(check_run: CheckRun, _: CheckSpec) -> None:
             read_everywhere(shop, keys, check_run.nodes)
 
 
-def pays(check_run: CheckRun, _: CheckSpec) -> None:
+def pays(check_run: CheckRun, _: ProjectCheck) -> None:
     with check_run.ready_cluster() as shop:
         for (node, other, *_rest), key in zip(turns(check_run.nodes), shop.new_keys(KEYS), strict=False):
             shop.pay_again(key, node, (b"50.00",))
@@ -59,7 +59,7 @@ def pays(check_run: CheckRun, _: CheckSpec) -> None:
                 shop.read(key, node)
 
 
-def restart(check_run: CheckRun, _: CheckSpec) -> None:
+def restart(check_run: CheckRun, _: ProjectCheck) -> None:
     with check_run.ready_cluster() as shop:
         places = list(zip(shop.new_keys(KEYS), cycle(check_run.nodes)))
         for key, node in places * 2:
@@ -71,14 +71,18 @@ def restart(check_run: CheckRun, _: CheckSpec) -> None:
             shop.read(key, node)
 
 
-def away(check_run: CheckRun, spec: CheckSpec) -> None:
+def away(check_run: CheckRun, spec: ProjectCheck) -> None:
     for fault in spec.faults:
         for gone, rest in _splits(check_run.nodes, spec.away, every=fault is Fault.DEATH):
             with check_run.ready_cluster() as shop:
                 keys = stocked(shop)
                 take_away(shop, fault, gone)
-                sides = [rest, gone] if fault is Fault.PARTITION and check_run.project.always_open else [rest]
-                for pause_ms in (0, OUTAGE_MS) if check_run.project.always_open else (0,):
+                sides = (
+                    [rest, gone]
+                    if fault is Fault.PARTITION and check_run.requirements.always_open
+                    else [rest]
+                )
+                for pause_ms in (0, OUTAGE_MS) if check_run.requirements.always_open else (0,):
                     shop.wait(pause_ms)
                     for number, side in enumerate(sides):
                         serve(shop, keys[number :: len(sides)], side)
@@ -86,7 +90,7 @@ def away(check_run: CheckRun, spec: CheckSpec) -> None:
                     _nothing_crosses(shop, gone[0], rest[0])
 
 
-def alone(check_run: CheckRun, _: CheckSpec) -> None:
+def alone(check_run: CheckRun, _: ProjectCheck) -> None:
     with check_run.ready_cluster() as shop:
         keys = stocked(shop)
         isolate(shop)
@@ -96,7 +100,7 @@ def alone(check_run: CheckRun, _: CheckSpec) -> None:
         _nothing_crosses(shop, *check_run.nodes[:2])
 
 
-def returns(check_run: CheckRun, spec: CheckSpec) -> None:
+def returns(check_run: CheckRun, spec: ProjectCheck) -> None:
     for fault in spec.faults:
         for gone, rest in _splits(check_run.nodes, spec.away):
             with check_run.ready_cluster() as shop:
@@ -113,7 +117,7 @@ def returns(check_run: CheckRun, spec: CheckSpec) -> None:
                     shop.read(key, node)
 
 
-def cut_and_restart(check_run: CheckRun, _: CheckSpec) -> None:
+def cut_and_restart(check_run: CheckRun, _: ProjectCheck) -> None:
     with check_run.ready_cluster() as shop:
         keys, few = stocked(shop), (len(check_run.nodes) - 1) // 2
         take_away(shop, Fault.PARTITION, check_run.nodes[:few])
@@ -130,7 +134,7 @@ def cut_and_restart(check_run: CheckRun, _: CheckSpec) -> None:
         shop.agree()
 
 
-def survivors(check_run: CheckRun, _: CheckSpec) -> None:
+def survivors(check_run: CheckRun, _: ProjectCheck) -> None:
     for count in range(1, len(check_run.nodes) - 1):
         for gone, rest in _splits(check_run.nodes, count, every=True):
             with check_run.ready_cluster() as shop:
@@ -139,7 +143,7 @@ def survivors(check_run: CheckRun, _: CheckSpec) -> None:
                 shop.agree()
 
 
-def cut_and_death(check_run: CheckRun, _: CheckSpec) -> None:
+def cut_and_death(check_run: CheckRun, _: ProjectCheck) -> None:
     """A write reaches some servers, and then its own server dies. Those that have it must pass it on."""
     for nodes in turns(check_run.nodes):
         with check_run.ready_cluster() as shop:
@@ -148,7 +152,7 @@ def cut_and_death(check_run: CheckRun, _: CheckSpec) -> None:
             take_away(shop, Fault.PARTITION, nodes[side:])
             for key in keys[:2]:
                 if (
-                    LINEAR not in check_run.project.promises
+                    LINEAR not in check_run.requirements.promises
                 ):  # the write may have been on the dead server only
                     shop.maybe[key] += shop.right(key)
                 shop.update(key, writer)
@@ -160,9 +164,9 @@ def cut_and_death(check_run: CheckRun, _: CheckSpec) -> None:
             read_everywhere(shop, keys[:2], others)
 
 
-def bad_network(check_run: CheckRun, _: CheckSpec) -> None:
+def bad_network(check_run: CheckRun, _: ProjectCheck) -> None:
     with check_run.ready_cluster() as shop:
-        keys, percent = stocked(shop), check_run.project.loss_percent
+        keys, percent = stocked(shop), check_run.requirements.loss_percent
         for node in check_run.nodes:
             shop.do(commands.Lose(node, None, percent), commands.Duplicate(node, None, 30))
             shop.do(Slow(node, None, (100, 100)))
@@ -176,10 +180,10 @@ def bad_network(check_run: CheckRun, _: CheckSpec) -> None:
         read_everywhere(shop, keys, check_run.nodes)
 
 
-def clocks(check_run: CheckRun, _: CheckSpec) -> None:
+def clocks(check_run: CheckRun, _: ProjectCheck) -> None:
     with check_run.ready_cluster() as shop:
         fast, slow, *others = check_run.random.sample(check_run.nodes, len(check_run.nodes))
-        skew_s, keys = check_run.project.skew_s, shop.new_keys(2)
+        skew_s, keys = check_run.requirements.skew_s, shop.new_keys(2)
         shop.do(Skew(fast, 1000 * skew_s), Skew(slow, -1000 * skew_s))
         shop.situation = f"the clock of {fast} is {skew_s} s fast, and that of {slow} is {skew_s} s slow"
         shop.recover()
@@ -189,7 +193,7 @@ def clocks(check_run: CheckRun, _: CheckSpec) -> None:
         read_everywhere(shop, keys, check_run.nodes)
 
 
-def last_copy(check_run: CheckRun, spec: CheckSpec) -> None:
+def last_copy(check_run: CheckRun, spec: ProjectCheck) -> None:
     """Look for the key with the fewest copies, and kill the servers that have it."""
     with check_run.ready_cluster() as shop:
         keys = stocked(shop, MANY_KEYS)
@@ -201,11 +205,11 @@ def last_copy(check_run: CheckRun, spec: CheckSpec) -> None:
         read_everywhere(shop, [key], [node for node in check_run.nodes if node not in gone])
 
 
-def scenario(check_run: CheckRun, spec: CheckSpec) -> None:
-    written = parsed(spec.scenario, check_run.project.nodes)
+def scenario(check_run: CheckRun, spec: ProjectCheck) -> None:
+    written = parsed(spec.scenario, check_run.requirements.nodes)
     _play(check_run, written, AS_WRITTEN)
-    for _again in range(spec.seeds if check_run.project.varies(spec) else 0):
-        other = varied(written, check_run.random, check_run.project.nodes)
+    for _again in range(spec.seeds if spec.vary else 0):
+        other = varied(written, check_run.random, check_run.requirements.nodes)
         _play(check_run, other, "the scenario of this check, with other keys and values")
 
 
@@ -238,12 +242,12 @@ def serve(shop: CheckedCluster, keys: Sequence[Key], nodes: Nodes) -> None:
     for key, (node, *others) in zip(keys, cycle(turns(nodes))):
         shop.read(key, node)
         shop.update(key, node)
-        shop.read(key, others[0] if others and LINEAR in shop.project.promises else node)
+        shop.read(key, others[0] if others and LINEAR in shop.requirements.promises else node)
 
 
 def _write_apart(shop: CheckedCluster, keys: Sequence[Key], rest: Nodes, gone: Nodes) -> None:
     """Change all keys. If both sides of a cut must answer, a third is changed here, there and on both."""
-    third = len(keys) // 3 if gone and shop.project.always_open else 0
+    third = len(keys) // 3 if gone and shop.requirements.always_open else 0
     for key, node in zip(keys[third:], cycle(rest)):
         shop.update(key, node)
     for key, node in zip(keys[: 2 * third], cycle(gone)):

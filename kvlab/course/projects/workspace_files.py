@@ -11,7 +11,7 @@ import os
 import re
 from pathlib import Path
 
-from kvlab.course.exercise_interface import PROJECT_ENDING
+from kvlab.course.projects.registry import PROJECT_ENDING
 from kvlab.text.textfile import read_text
 
 SOURCES = ".project-files"

@@ -8,28 +8,28 @@ from pathlib import Path
 import msgspec
 
 from kvlab.course.mydb.mutation.question import FileQuestions
-from kvlab.course.verdict import Check, CheckStatus, PieceVerdict
+from kvlab.course.verdict import Check, CheckStatus, Verdict
 
 
 class Answer(msgspec.Struct, frozen=True, omit_defaults=True):
     """A piece has only a verdict. That of a design comes after its statuses and the results of its parts."""
 
-    verdict: PieceVerdict | None = None
+    verdict: Verdict | None = None
     status: CheckStatus | None = None
     results: dict[str, Check] = {}
     questions: FileQuestions | None = None
     """In place of all else, if the job was to search for them."""
 
-    def line(self, sign: str) -> bytes:
-        return sign.encode() + msgspec.json.encode(self) + b"\n"
+    def line(self, secret: str) -> bytes:
+        return secret.encode() + msgspec.json.encode(self) + b"\n"
 
 
 class AnswerReader:
     """What the grader itself has written so far. The piece doesn't know the secret."""
 
-    def __init__(self, path: Path, sign: str) -> None:
-        self._path, self._sign, self._position = path, sign.encode(), 0
-        self.verdicts: list[PieceVerdict] = []
+    def __init__(self, path: Path, secret: str) -> None:
+        self._path, self._secret, self._position = path, secret.encode(), 0
+        self.verdicts: list[Verdict] = []
         self.status = CheckStatus()
         self.results: dict[str, Check] = {}
         self.questions: FileQuestions | None = None
@@ -42,9 +42,9 @@ class AnswerReader:
             *lines, unfinished = file.read().split(b"\n")
             self._position = file.tell() - len(unfinished)
         for line in lines:
-            if line.startswith(self._sign):
+            if line.startswith(self._secret):
                 with suppress(msgspec.MsgspecError):
-                    self._note(msgspec.json.decode(line.removeprefix(self._sign), type=Answer))
+                    self._note(msgspec.json.decode(line.removeprefix(self._secret), type=Answer))
 
     def _note(self, answer: Answer) -> None:
         if answer.verdict is not None:

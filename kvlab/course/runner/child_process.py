@@ -11,23 +11,23 @@ import subprocess
 import sys
 import tempfile
 import threading
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import msgspec
+from msgspec.structs import replace
 
-from kvlab.course.exercise_interface import Exercise, ProjectExercise, unchecked
+from kvlab.course.exercise_interface import Exercise
 from kvlab.course.mydb.mutation.question import FileQuestions
 from kvlab.course.pieces import loader
 from kvlab.course.runner.answer_file import AnswerReader
-from kvlab.course.runner.result_cache import Caching, ResultCache
-from kvlab.course.verdict import Check, Checkpoint, CheckStatus, Ending, Failure, PieceVerdict
+from kvlab.course.runner.job import Caching, CheckOptions, Job
+from kvlab.course.runner.result_cache import ResultCache
+from kvlab.course.verdict import Check, CheckStatus, Ending, Failure, Verdict
 from kvlab.errors import KvlabError, UserError
 from kvlab.usercode.load_file import PieceFailed
-from kvlab.usercode.loop_guard import TICK_S
 from kvlab.world.child_imports import same_imports
 
-MEMORY_MB = 1024
 REPORT_S = 0.01
 CORES_MAX = 4
 """The most for one design. Each may use MEMORY_MB, and more would only wait for the fuzzer's three seeds."""
@@ -45,7 +45,7 @@ def ignore(_: CheckStatus) -> None:
     """The Report of a caller that only waits."""
 
 
-START = "import gc; gc.disable(); from kvlab.course.runner import piece_checker; piece_checker.main({!r})"
+START = "import gc; gc.disable(); from kvlab.course.runner import grader_main; grader_main.main({!r})"
 """Start without garbage collection: imports create no garbage, and searching takes a tenth of the time."""
 
 _FROM_OUTSIDE = (signal.SIGKILL, signal.SIGTERM, signal.SIGHUP, signal.SIGINT, signal.SIGQUIT)
@@ -59,7 +59,7 @@ class PieceGone(UserError):
 class GraderOutput(msgspec.Struct, frozen=True):
     """What a grader's process has left behind."""
 
-    verdicts: tuple[PieceVerdict, ...]
+    verdicts: tuple[Verdict, ...]
     stderr: str
     """The last lines on stderr."""
     traceback: str | None
@@ -96,7 +96,7 @@ class GraderProcess:
     def pid(self) -> int:
         return self._process.pid
 
-    def run(self, job: dict[str, object], limit_s: float, report: Report | None = None) -> GraderOutput:
+    def run(self, job: Job, report: Report | None = None) -> GraderOutput:
         """Do this job, and end.
 
         The job goes in through stdin, because `ps` would show the seed. It contains a new secret each time.
@@ -104,9 +104,9 @@ class GraderProcess:
         """
         self._used = True
         with self._stderr as stderr, tempfile.TemporaryDirectory(prefix="kvlab-check-") as folder:
-            sign, wait_s = secrets.token_hex(16), patience_s(limit_s)
-            answer, traceback = AnswerReader(Path(folder, "answer"), sign), Path(folder, "traceback")
-            whole = {**job, "folder": folder, "seconds": limit_s, "wait_s": wait_s, "sign": sign}
+            secret, wait_s = secrets.token_hex(16), patience_s(job.limit_s)
+            answer, traceback = AnswerReader(Path(folder, "answer"), secret), Path(folder, "traceback")
+            whole = replace(job, folder=folder, secret=secret, wait_s=wait_s)
             # With a timeout of its own, `communicate` would look only every 50 ms whether it has ended.
             deadline = threading.Timer(wait_s + 5, self.kill)
             try:
@@ -136,11 +136,6 @@ class GraderProcess:
             self.kill()
             self._process.communicate(b"", timeout=None)
             self._stderr.close()
-
-
-def run(job: dict[str, object], limit_s: float) -> GraderOutput:
-    """Do this job in a new process."""
-    return GraderProcess().run(job, limit_s)
 
 
 @contextlib.contextmanager
@@ -177,63 +172,39 @@ def _reporting(report: Report | None, answer: AnswerReader) -> Iterator[None]:
 
 
 def check_piece(
-    chapter: Exercise,
+    exercise: Exercise,
     piece: Path,
+    options: CheckOptions = CheckOptions(),  # noqa: B008  # it's frozen
     *,
-    seed: int = 1,
-    only: Sequence[str] = (),
-    whole: bool = True,
-    limit_s: float | None = None,
-    memory_mb: int = MEMORY_MB,
-    tick_s: float = TICK_S,
     process: GraderProcess | None = None,
     report: Report | None = None,
-    earlier: str = "",
-    checkpoint: Checkpoint | None = None,
-    optional: bool = True,
-    skips_breakpoints: bool = False,
-    cores: int = 1,
-    caching: Caching = Caching.OFF,
-) -> PieceVerdict:
-    """Check one piece in a new process, or in this one. Raises PieceGone, or KvlabError if it has a bug.
+) -> Verdict:
+    """Check one file in a new process, or in this one. Raises PieceGone, or KvlabError if that has a bug.
 
-    Only a project takes long enough for a `report`. Without `whole`, it ends at its first failure.
-    `earlier` is the text that a file of mydb has begun as. `checkpoint` and `optional`: see `Grading`.
-    With `skips_breakpoints`, a breakpoint() does nothing. Otherwise, it fails its check.
-    Only a design uses `cores` and `caching`. For a grade, leave both as they are.
+    Only the checks of a design take long enough to `report` their status.
     """
-    limit_s = limit_s or chapter.limit_s
-    job: dict[str, object] = {
-        "chapter": chapter.found_by, "pieces": [str(piece)], "seed": seed, "only": [list(only)],
-        "megabytes": memory_mb, "whole": whole, "tick_s": tick_s, "earlier": earlier,
-        "skips_breakpoints": skips_breakpoints, "checkpoint": checkpoint, "optional": optional,
-        "cores": cores,
-    }  # fmt: skip
-    empty, cache = unchecked(chapter, piece, seed), None
-    is_usual = optional and not (whole or only)
-    if isinstance(chapter, ProjectExercise) and caching is not Caching.OFF:
+    empty, cache = exercise.empty_verdict(piece, options.seed), None
+    if exercise.is_design and options.caching is not Caching.OFF:
         with contextlib.suppress(OSError):  # the grader says what is wrong with the file
-            cache = ResultCache(chapter, piece, seed, earlier, caching)
-            job["known"] = cache.parts
-    if cache and is_usual and (stored := cache.verdict(checkpoint)):
+            cache = ResultCache(exercise, piece, options)
+    if cache and (stored := cache.verdict()):
         return stored
+    limit_s = options.limit_s or exercise.limit_s
+    job = Job(exercise.found_by, {str(piece): options}, limit_s, known=cache.parts if cache else None)
     try:
-        if isinstance(chapter, ProjectExercise):
-            output = (process or GraderProcess()).run(job, limit_s, report)
-        else:
-            output = process.run(job, limit_s) if process else run(job, limit_s)
+        output = (process or GraderProcess()).run(job, report if exercise.is_design else None)
     except OSError as error:  # no memory for a process, or no room for its files
         return _with_accident(empty, f"the system refused what the checks need: {error.strerror}")
     if not piece.is_file():
         raise PieceGone(f"{piece} isn't there any more. Put it back, and check it again")
-    verdict = output.verdicts[0] if output.verdicts else _unfinished(empty, output, limit_s)
+    verdict = output.verdicts[0] if output.verdicts else _unfinished(exercise, empty, output, limit_s)
     if cache:
-        cache.store(output.results, verdict if is_usual else None)
+        cache.store(output.results, verdict)
     return verdict
 
 
-def _unfinished(empty: PieceVerdict, output: GraderOutput, limit_s: float) -> PieceVerdict:
-    """Say why a process wrote no verdict, and whether the piece or the machine is to blame."""
+def _unfinished(exercise: Exercise, empty: Verdict, output: GraderOutput, limit_s: float) -> Verdict:
+    """Return the verdict of a process that wrote none: the code's failure, or the machine's accident."""
     if -output.code in _FROM_OUTSIDE:
         name = signal.Signals(-output.code).name
         return _with_accident(empty, f"their process was ended from outside ({name}). Maybe memory was short")
@@ -246,19 +217,19 @@ def _unfinished(empty: PieceVerdict, output: GraderOutput, limit_s: float) -> Pi
         place = f" Does line {line} wait for something?" if line else ""
         said = f"they weren't done after {patience_s(limit_s):g} s. Is this machine very busy?{place}"
         return _with_accident(empty, said)
-    if output.code == -signal.SIGXCPU and isinstance(empty.chapter, str):
-        # A project's budgets are in simulated time. A faster machine might have finished.
+    if output.code == -signal.SIGXCPU and exercise.is_design:
+        # A design's budgets are in simulated time. A faster machine might have finished.
         return _with_accident(empty, f"they needed more than {limit_s:g} s of this machine's processor")
     if output.code == -signal.SIGXCPU:
         said = f"the checks took longer than {limit_s:g} s, so they were ended"
-        empty = msgspec.structs.replace(empty, seconds=limit_s)
+        empty = replace(empty, seconds=limit_s)
     elif output.code == Ending.MEMORY:
         said = "your code used up all its memory"
     else:
         said = "the process ended at once. Maybe your code called os._exit, or crashed in C"
-    return msgspec.structs.replace(empty, problem=loader.failure_of(PieceFailed(empty.piece, line, said)))
+    return replace(empty, problem=loader.failure_of(PieceFailed(empty.piece, line, said)))
 
 
-def _with_accident(empty: PieceVerdict, what: str) -> PieceVerdict:
+def _with_accident(empty: Verdict, what: str) -> Verdict:
     problem = Failure(got=f"the checks couldn't finish: {what}", file=Path(empty.piece).name)
-    return msgspec.structs.replace(empty, problem=problem, accident=what)
+    return replace(empty, problem=problem, accident=what)

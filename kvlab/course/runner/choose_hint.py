@@ -8,14 +8,14 @@ from __future__ import annotations
 
 import ast
 import re
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from typing import TypeGuard
 
-from kvlab.course.chapters import Chapter, ExerciseHint, read_toml
-from kvlab.course.exercise_interface import Exercise
+from kvlab.course.chapters import read_toml
+from kvlab.course.exercise_interface import Exercise, ExerciseHint, Milestone
 from kvlab.course.mydb.milestone_text import current_milestone
-from kvlab.course.mydb.task import Milestone
-from kvlab.course.verdict import PieceVerdict
+from kvlab.course.pieces.piece import Piece
+from kvlab.course.verdict import Verdict
 from kvlab.course.verdict_text import in_parts
 from kvlab.errors import UserError
 
@@ -27,12 +27,12 @@ _ATTACHED = re.compile(r"[*-] |\d+\. | {4}")
 """A list or a piece of code belongs to the paragraph before it."""
 
 
-def depend_on_verdict(of: Exercise) -> TypeGuard[Chapter]:
+def depend_on_verdict(of: Exercise) -> TypeGuard[Piece]:
     """Return whether the hints of this exercise change from part to part."""
-    return isinstance(of, Chapter) and bool(of.parts)
+    return isinstance(of, Piece) and bool(of.parts)
 
 
-def hints_for(of: Exercise, verdict: PieceVerdict | None) -> list[ExerciseHint]:
+def hints_for(of: Exercise, verdict: Verdict | None) -> Sequence[ExerciseHint]:
     """Return the hints that fit this verdict's first failure. Their number is always the same."""
     if not depend_on_verdict(of) or verdict is None or verdict.first is None:
         return of.hints
@@ -55,7 +55,7 @@ def hints_for(of: Exercise, verdict: PieceVerdict | None) -> list[ExerciseHint]:
     ]
 
 
-def milestone_to_help_with(verdict: PieceVerdict) -> Milestone:
+def milestone_to_help_with(verdict: Verdict) -> Milestone:
     """Return the milestone whose tips fit: the first that fails. Raises UserError if there is none."""
     if (problem := verdict.problem) is not None:
         first_line = problem.got.partition("\n")[0]
@@ -67,7 +67,7 @@ def milestone_to_help_with(verdict: PieceVerdict) -> Milestone:
     return milestone
 
 
-def _functions_by_check(chapter: Chapter) -> dict[str, list[str]]:
+def _functions_by_check(chapter: Piece) -> dict[str, list[str]]:
     """Return what each check's `@about` names, such as `judge` for Membership.judge."""
     return {
         check.name: [
@@ -76,7 +76,7 @@ def _functions_by_check(chapter: Chapter) -> dict[str, list[str]]:
             if isinstance(call, ast.Call) and ast.unparse(call.func) == "about"
             for function in call.args
         ]
-        for check in ast.parse(chapter.checks.read_bytes()).body
+        for check in ast.parse(chapter.checks_file.read_bytes()).body
         if isinstance(check, ast.FunctionDef)
     }
 

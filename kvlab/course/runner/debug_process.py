@@ -16,12 +16,13 @@ from pathlib import Path
 
 import msgspec
 
+from kvlab.course.catalog import find_design_exercise
+from kvlab.course.design_exercise import DesignExercise
 from kvlab.course.engine.run_checks import cluster_of, run_checks
-from kvlab.course.exercise_interface import ProjectExercise, exercise
-from kvlab.course.projects.project import Project
+from kvlab.course.exercise_interface import Exercise
 from kvlab.course.runner.debug_replay import debug_counterexample
 from kvlab.course.runner.node_debugger import NodeDebugger
-from kvlab.course.verdict import PieceVerdict
+from kvlab.course.verdict import Verdict, decode_verdict
 from kvlab.script.commands import StartCluster
 from kvlab.script.debugger import Quit, design_breakpoints
 from kvlab.script.parse import parse
@@ -31,7 +32,7 @@ from kvlab.world.child_imports import same_imports
 START = "import sys; from kvlab.course.runner import debug_process; debug_process.main(*sys.argv[1:])"
 
 
-def debug_design(of: ProjectExercise, verdict: PieceVerdict) -> None:
+def debug_design(of: Exercise, verdict: Verdict) -> None:
     """Run the verdict's first failure again in the debugger. If there is none, run all of its checks."""
     print(flush=True)
     if verdict.first is None and not verdict.passed:
@@ -43,7 +44,7 @@ def debug_design(of: ProjectExercise, verdict: PieceVerdict) -> None:
         before = signal.signal(signal.SIGINT, lambda *_: None)  # the child decides what Ctrl-C means
         try:
             subprocess.run(
-                [sys.executable, "-c", START, of.found_by, file.name],
+                [sys.executable, "-c", START, str(of.found_by), file.name],
                 env={**same_imports(), "PYTHONHASHSEED": "0"},
                 stdin=None if sys.stdin else subprocess.DEVNULL,
                 check=False,
@@ -55,32 +56,30 @@ def debug_design(of: ProjectExercise, verdict: PieceVerdict) -> None:
 def main(found_by: str, verdict_file: str) -> None:
     signal.signal(signal.SIGINT, signal.SIG_DFL)  # outside the prompt, Ctrl-C ends any loop at once
     sys.unraisablehook = lambda _: None  # after a simulation, unfinished coroutines are normal
-    of = exercise(found_by)
-    assert isinstance(of, ProjectExercise)
     with suppress(Quit):
-        _debug(of.project, msgspec.json.decode(Path(verdict_file).read_bytes(), type=PieceVerdict))
+        _debug(find_design_exercise(found_by), decode_verdict(Path(verdict_file).read_bytes()))
     sys.stdout.flush()
     os._exit(0)  # at once, so no `finally` of a waiting method reaches a breakpoint
 
 
-def _debug(project: Project, verdict: PieceVerdict) -> None:
+def _debug(exercise: DesignExercise, verdict: Verdict) -> None:
     piece, first = Path(verdict.piece).absolute(), verdict.first
     if first is None or first.failure is None or (found := first.failure.counterexample) is None:
         names = [check.name for check in verdict.checks] if first is None else [first.name]
-        _debug_checks(project, piece, verdict.seed, names)
+        _debug_checks(exercise, piece, verdict.seed, names)
         return
     with design_breakpoints(lambda _: None):
-        stage = cluster_of(project, piece, verdict.seed).stage
+        stage = cluster_of(exercise, piece, verdict.seed).stage
     scenario = parse(found.scenario)
     debug_counterexample(found, scenario, StartCluster(stage, scenario.cluster.given).config(), piece)
 
 
-def _debug_checks(project: Project, piece: Path, seed: int, names: Sequence[str]) -> None:
+def _debug_checks(exercise: DesignExercise, piece: Path, seed: int, names: Sequence[str]) -> None:
     debugger = NodeDebugger(piece)
     debugger.say(
         f"Running {names[0] if len(names) == 1 else 'the checks'} again, to stop at each breakpoint()."
     )
     with design_breakpoints(debugger.stop_at_breakpoint):
-        for _ in run_checks(project, piece, seed, only=names, shrinks=False):
+        for _ in run_checks(exercise, piece, seed, only=names, shrinks=False):
             pass
     debugger.say("The run has ended." if debugger.has_stopped else "Your code has reached no breakpoint().")

@@ -17,31 +17,28 @@ from types import FrameType
 from typing import Any
 
 from kvlab.course import call_log, checking
-from kvlab.course.chapters import Chapter
-from kvlab.course.exercise_interface import Exercise, ProjectExercise
+from kvlab.course.exercise_interface import Exercise
 from kvlab.course.pieces import substitute_solution
+from kvlab.course.pieces.piece import Piece
 from kvlab.course.runner import hypothesis_setup
-from kvlab.course.runner.piece_checker import PieceRun
-from kvlab.course.runner.project_checker import Grading
-from kvlab.course.verdict import Check, CheckOutcome, PieceVerdict
+from kvlab.course.runner.grader_main import check_in_process
+from kvlab.course.runner.job import CheckOptions
+from kvlab.course.runner.piece_checker import PieceChecker
+from kvlab.course.verdict import Check, CheckOutcome, Verdict
 from kvlab.script.debugger import Debugger, breakpoints, replaced, tracing
 from kvlab.usercode.loop_guard import TICK_S
 
 
-def run_here(
-    chapter: Exercise, piece: Path, seed: int, only: Sequence[str], *, limited: bool
-) -> PieceVerdict:
-    """Check a piece without the fence. `limited`: end code that never returns."""
-    with _here():
-        if isinstance(chapter, ProjectExercise):
-            return Grading(chapter, piece, seed, only, whole=False, fenced=False).verdict()
-        return PieceRun(
-            chapter, piece, seed, only, whole=False, tick_s=TICK_S if limited else 0, fenced=False
-        ).grade()
+def run_here(exercise: Exercise, piece: Path, seed: int, only: Sequence[str], *, limited: bool) -> Verdict:
+    """Check a file in this process, without restrictions. `limited`: end code that never returns."""
+    tick_s = TICK_S if limited else 0
+    options = CheckOptions(seed=seed, only=only, run_all=False, restricted=False, tick_s=tick_s)
+    with _without_simulator_guards():
+        return check_in_process(exercise, piece, options)
 
 
 @contextlib.contextmanager
-def _here() -> Iterator[None]:
+def _without_simulator_guards() -> Iterator[None]:
     with replaced(sys, "unraisablehook", lambda _: None):  # a simulation leaves unfinished coroutines
         alarm = signal.signal(signal.SIGALRM, signal.SIG_IGN)  # a node's own guard counts by the clock
         try:
@@ -51,19 +48,19 @@ def _here() -> Iterator[None]:
 
 
 def debug(
-    chapter: Chapter, piece: Path, seed: int, only: Sequence[str], show: Callable[[PieceVerdict], None]
-) -> PieceVerdict:
+    exercise: Piece, piece: Path, seed: int, only: Sequence[str], show: Callable[[Verdict], None]
+) -> Verdict:
     """Show the verdict. Then stop at each breakpoint() in the failing example, and at its failure.
 
     If nothing fails, stop at each breakpoint() in all checks. Raises Quit.
     """
     with _quietly():
-        verdict = run_here(chapter, piece, seed, only, limited=True)
+        verdict = run_here(exercise, piece, seed, only, limited=True)
     show(verdict)
     failed = verdict.first
     if failed is None or failed.failure is None or failed.outcome is CheckOutcome.TO_DO:
         with tracing(None), breakpoints(Debugger(piece, sys.stdout).set_trace):
-            run_here(chapter, piece, seed, only, limited=False)
+            run_here(exercise, piece, seed, only, limited=False)
         return verdict
 
     def again(limited: bool) -> None:
@@ -71,10 +68,10 @@ def debug(
         with replaced(
             hypothesis_setup, "run", partial(_play, scenario) if scenario else hypothesis_setup.run
         ):
-            run_here(chapter, piece, seed, [failed.name], limited=limited)
+            run_here(exercise, piece, seed, [failed.name], limited=limited)
 
     with _quietly():
-        suspects = _suspects(chapter, piece, seed, failed)
+        suspects = _suspects(exercise, piece, seed, failed)
     stops = _Stops(piece, failed, suspects)
     with _quietly(), stops.looking():
         again(limited=True)
@@ -83,7 +80,7 @@ def debug(
     return verdict
 
 
-def _suspects(chapter: Chapter, piece: Path, seed: int, failed: Check) -> Sequence[str]:
+def _suspects(exercise: Piece, piece: Path, seed: int, failed: Check) -> Sequence[str]:
     """Return the wrong function: the check fails even if our solution does all the rest.
 
     If that's a whole class, return those of its methods that the check is about.
@@ -91,10 +88,10 @@ def _suspects(chapter: Chapter, piece: Path, seed: int, failed: Check) -> Sequen
     if failed.outcome is CheckOutcome.ENDLESS:
         return ()
     about: Sequence[str] = getattr(call_log.setup.names[failed.name], "about", ())
-    run = PieceRun(chapter, piece, seed, fenced=False)
-    with _here(), run.guard:
+    run = PieceChecker(exercise, piece, CheckOptions(seed=seed, restricted=False))
+    with _without_simulator_guards(), run.guard:
         for function in dict.fromkeys(
-            substitute_solution.functions(chapter, about) + substitute_solution.functions(chapter)
+            substitute_solution.functions(exercise, about) + substitute_solution.functions(exercise)
         ):
             if not run.passes_with_only(failed.name, [function]):
                 return [name for name in about if name.startswith(f"{function}.")] or [function]

@@ -1,79 +1,54 @@
-"""Load one piece, run its chapter's checks, and write down the verdicts.
+"""Load one piece, and run its chapter's checks in this process.
 
-    python -c "from kvlab.course.runner import piece_checker; piece_checker.main()" < JOB
-
-child_process.py writes the job.
-
-It runs in a process of its own. The checks always come from kvlab, never from the reader's folder. They
-import the piece like any module (`from store import Store`).
+The checks always come from kvlab, never from the reader's folder. They import the piece like any module
+(`from store import Store`).
 """
 
 from __future__ import annotations
 
 import contextlib
-import faulthandler
-import gc
-import importlib
 import inspect
 import math
-import os
-import select
 import signal
 import sys
-import tempfile
 import time
-import traceback
 import warnings
 from collections import deque
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 from types import ModuleType
-from typing import Any
 
-import msgspec
 from msgspec.structs import replace
 
 from kvlab import errors
 from kvlab.course import call_log, checking, restrictions
 from kvlab.course.call_log import with_call_log
-from kvlab.course.chapters import rule_and_likely
-from kvlab.course.exercise_interface import Exercise, ProjectExercise, exercise, mydb
-from kvlab.course.mydb.mutation.question import FileQuestions, Wanted
 from kvlab.course.pieces import error_hints, loader, substitute_solution
-from kvlab.course.pieces.loader import Chapter
+from kvlab.course.pieces.piece import Piece, rule_and_likely
 from kvlab.course.released_files import is_older
 from kvlab.course.runner import hypothesis_setup, symptom_matching, unawaited
-from kvlab.course.runner.answer_file import Answer
 from kvlab.course.runner.failed_function import failed_function_line
+from kvlab.course.runner.job import CheckOptions
 from kvlab.course.runner.silent_mistakes import shared, uncalled
 from kvlab.course.runner.tampering import TamperCheck
 from kvlab.course.verdict import (
     CallLogKind,
     Check,
     CheckOutcome,
-    Checkpoint,
-    Ending,
     Failure,
-    Key,
-    PartResults,
-    PieceVerdict,
+    Verdict,
 )
-from kvlab.design.examples import AFTER_CHAPTER, example
-from kvlab.script.debugger import design_breakpoints
 from kvlab.text.textfile import read_text
 from kvlab.usercode import load_file
 from kvlab.usercode.load_file import NotWritten, PieceError, PieceFailed, execute, line_of
-from kvlab.usercode.loop_guard import TICK_S, Endless, Guard
+from kvlab.usercode.loop_guard import Endless, Guard
 from kvlab.world.print_capture import Lines
 from kvlab.world.sim.loop import life
 from kvlab.world.sim.network import Life
 
 PRINTED_MAX = 8
 """The most lines to show of what the reader's code prints."""
-
-FILE_BYTES_MAX = 64 * 1024 * 1024
-"""The most bytes in the answer, and in what a piece writes to stderr."""
 
 CHECK_S = 15.0
 """The most seconds of CPU time for one check. A normal one takes a tenth of a second."""
@@ -82,61 +57,16 @@ ENDLESS_MAX = 6
 """Checks that may find an endless loop before the others aren't tried. Each takes 2 seconds of CPU time."""
 
 
-class Job(msgspec.Struct, kw_only=True):
-    """What a grader's process should do."""
-
-    chapter: Key
-    pieces: list[str]
-    seed: int = 1
-    only: list[list[str]] = []
-    """For each piece, the names of the checks to run. Empty: all."""
-    folder: str
-    """Its file `answer` gets each `Answer`. `traceback` gets the place of the code when the time is up."""
-    sign: str
-    """A secret that begins each line of the answer, so the piece can't write a verdict."""
-    seconds: float
-    """The most CPU time."""
-    wait_s: float
-    """The most time by the clock."""
-    megabytes: int = 0
-    """0: no limit."""
-    whole: bool = False
-    """Go on after an endless loop, and shrink every counterexample, not only the first one."""
-    small: bool = True
-    """Shrink counterexamples at all."""
-    earlier: str = ""
-    """For mydb: the text that the piece has begun as."""
-    checkpoint: Checkpoint | None = None
-    optional: bool = True
-    cores: int = 1
-    known: PartResults | None = None
-    """None: the caller keeps no results of parts."""
-    skips_breakpoints: bool = False
-    tick_s: float = TICK_S
-    questions: Wanted | None = None
-    """For mydb: search for questions about the piece, and don't check it."""
-
-
-# -- one piece -----------------------------------------------------------------------------------
-
-
 @dataclass(eq=False)
-class PieceRun:
-    """One piece, and what its checks have found."""
+class PieceChecker:
+    """The checks of one piece, and what they have found. Ask for its `verdict` once."""
 
-    chapter: Chapter
+    exercise: Piece
     piece: Path
-    seed: int = 1
-    only: Sequence[str] = ()
-    whole: bool = True
-    small: bool = True
-    tick_s: float = TICK_S
-    """0: no time limit."""
-    report: Callable[[Check], None] = lambda _: None
+    options: CheckOptions = field(default_factory=CheckOptions)
+    on_check: Callable[[Check], None] = lambda _: None
     """Gets each check as soon as it's done."""
-    fenced: bool = True
-    """False for a debugger, which reads files and the keyboard, and prints. Then the verdict is no grade."""
-    judges: TamperCheck = field(default_factory=TamperCheck)
+    tamper_check: TamperCheck = field(default_factory=TamperCheck)
     checks: list[Check] = field(default_factory=list)
     broken: str = ""
     excused: list[Check] = field(default_factory=list)
@@ -147,46 +77,57 @@ class PieceRun:
     text: str = ""
 
     def __post_init__(self) -> None:
-        limit_s = CHECK_S if self.tick_s else math.inf
-        self.guard = Guard([self.piece], signal.ITIMER_VIRTUAL, Endless, self.tick_s, limit_s=limit_s)
+        limit_s = CHECK_S if self.options.tick_s else math.inf
+        self.guard = Guard([self.piece], signal.ITIMER_VIRTUAL, Endless, self.options.tick_s, limit_s=limit_s)
         with contextlib.suppress(OSError):  # loading the piece will say why it can't be read
             self.text = read_text(self.piece)
 
-    def grade(self) -> PieceVerdict:
-        """Check the piece in this process."""
-        begun, of = time.perf_counter(), self.chapter
-        call_log.setup.piece, call_log.setup.seed = str(self.piece), self.seed
-        call_log.setup.traced = 1 if self.fenced else math.inf  # a debugger shouldn't see a scenario twice
-        hypothesis_setup.prepare(of.checks)
-        if self.fenced:
-            self.judges.note()
+    def verdict(self) -> Verdict:
+        """Load the piece, run its checks, and return their verdict."""
+        begun, exercise = time.perf_counter(), self.exercise
+        call_log.setup.piece, call_log.setup.seed = str(self.piece), self.options.seed
+        call_log.setup.traced = (
+            1 if self.options.restricted else math.inf
+        )  # a debugger shouldn't see a scenario twice
+        hypothesis_setup.prepare(exercise.checks_file)
+        if self.options.restricted:
+            self.tamper_check.note()
         problem = None
-        with self.guard, restrictions.around(self.piece) if self.fenced else contextlib.nullcontext():
+        with (
+            self.guard,
+            restrictions.around(self.piece) if self.options.restricted else contextlib.nullcontext(),
+        ):
             try:
-                restrictions.check_imports(of, self.piece)
-                module = loader.load_answer(of, self.piece)
-                self.judges.check(self.piece)
+                restrictions.check_imports(exercise, self.piece)
+                module = loader.load_answer(exercise, self.piece)
+                self.tamper_check.check(self.piece)
                 self.check(module)
-                self.judges.check(self.piece)
+                self.tamper_check.check(self.piece)
             except Endless as error:
                 problem, self.checks = loader.failure_of(error.error), []
             except PieceError as error:
                 problem, self.checks = loader.failure_of(error), []
-        verdict = PieceVerdict(
-            of.number, of.title, str(self.piece), self.seed, tuple(self.checks), problem,
-            round(time.perf_counter() - begun, 3), self.broken, is_older(of, self.text), of.idea,
-            points=of.points,
-        )  # fmt: skip
+        verdict = replace(
+            exercise.empty_verdict(self.piece, self.options.seed, problem),
+            checks=tuple(self.checks),
+            seconds=round(time.perf_counter() - begun, 3),
+            broken=self.broken,
+            older=is_older(exercise, self.text),
+            idea=exercise.idea,
+        )
         return self._with_blame(verdict) if verdict.ours else verdict
 
-    def _with_blame(self, verdict: PieceVerdict) -> PieceVerdict:
-        """Find out whose fault an error in kvlab's code is. If our solution gets through the same checks
-        with the same seed, then the piece has handed over something that kvlab can't use."""
-        solution = self.chapter.file("solution.py")
+    def _with_blame(self, verdict: Verdict) -> Verdict:
+        """Return the verdict with each error in kvlab's code as the piece's failure, if the piece caused it.
+
+        It has, if our solution gets through the same checks with the same seed.
+        """
+        solution = self.exercise.solution_file
         names = [check.name for check in verdict.checks if check.outcome is CheckOutcome.OURS]
         if self.piece == solution:
             return verdict
-        if not PieceRun(self.chapter, solution, self.seed, names or self.only, small=False).grade().passed:
+        options = CheckOptions(seed=self.options.seed, only=names or self.options.only, shrink=False)
+        if not PieceChecker(self.exercise, solution, options).verdict().passed:
             return verdict
         if verdict.broken:
             said = f"the checks can't begin with this file: {verdict.broken}"
@@ -197,33 +138,35 @@ class PieceRun:
     def check(self, module: ModuleType) -> None:
         """Run the checks on this piece, which is a loaded module."""
         try:
-            file = execute(self.chapter.checks, self.chapter.checks.stem)
+            file = execute(self.exercise.checks_file, self.exercise.checks_file.stem)
         except PieceError as error:
             self.broken = str(error)
             return
         call_log.setup.names = vars(file)
-        if self.fenced:
-            self.judges.note((file.__name__,))
+        if self.options.restricted:
+            self.tamper_check.note((file.__name__,))
         checks = {name: check for name, check in vars(file).items() if name.startswith("check_")}
-        if unknown := set(self.only) - checks.keys():
-            self.broken = f"there is no check {', '.join(sorted(unknown))} in {self.chapter.checks.name}"
+        if unknown := set(self.options.only) - checks.keys():
+            self.broken = (
+                f"there is no check {', '.join(sorted(unknown))} in {self.exercise.checks_file.name}"
+            )
         for name, check in checks.items():
-            if name in self.only or not self.only:
+            if name in self.options.only or not self.options.only:
                 self.guard.begin()
                 self.checks.append(self._counted(name, check, module))
-                self.report(self.checks[-1])
+                self.on_check(self.checks[-1])
         if self.excused and self._no_mistake_yet:  # no check about the wrong function has found the mistake
             first = self.excused[0]
             self.checks = [first if done.name == first.name else done for done in self.checks]
 
     def _counted(self, name: str, check: Callable[[], object], module: ModuleType) -> Check:
         """Run a check, and let it fail only for a mistake in what it's about. With `only`, any counts."""
-        about = substitute_solution.functions(self.chapter, getattr(check, "about", ()))
-        call_log.setup.known_wrong = not self.only and not self.wrong.isdisjoint(about)
+        about = substitute_solution.functions(self.exercise, getattr(check, "about", ()))
+        call_log.setup.known_wrong = not self.options.only and not self.wrong.isdisjoint(about)
         done = self._run_check(name, check, module)
-        if self.only or not done.found_mistake:
+        if self.options.only or not done.found_mistake:
             return done
-        others = about != substitute_solution.functions(self.chapter)
+        others = about != substitute_solution.functions(self.exercise)
         has_ended = done.outcome not in (CheckOutcome.ENDLESS, CheckOutcome.NOT_TRIED)
         if others and has_ended and self.passes_with_only(name, about):
             self.excused.append(done)
@@ -234,11 +177,11 @@ class PieceRun:
     def passes_with_only(self, name: str, theirs: Collection[str]) -> bool:
         """Return whether a check passes with these functions of the piece, and our solution for the rest."""
         ours = tuple(
-            function for function in substitute_solution.functions(self.chapter) if function not in theirs
+            function for function in substitute_solution.functions(self.exercise) if function not in theirs
         )
 
         def check() -> None:
-            hypothesis_setup.run(getattr(self._checks_with(ours), name), self.seed)
+            hypothesis_setup.run(getattr(self._checks_with(ours), name), self.options.seed)
 
         self.guard.begin()
         call_log.setup.ours, call_log.setup.shrink = ours, False
@@ -250,19 +193,19 @@ class PieceRun:
 
     def _checks_with(self, ours: Collection[str]) -> ModuleType:
         """Load the piece and its checks again, with our solution in place of these functions."""
-        of = self.chapter
-        before = {name: sys.modules[name] for name in (of.module, of.checks.stem)}
+        exercise = self.exercise
+        before = {name: sys.modules[name] for name in (exercise.module, exercise.checks_file.stem)}
         try:
-            substitute_solution.put_in_solution(of, loader.load_answer(of, self.piece), ours)
-            return execute(of.checks, of.checks.stem)
+            substitute_solution.put_in_solution(exercise, loader.load_answer(exercise, self.piece), ours)
+            return execute(exercise.checks_file, exercise.checks_file.stem)
         finally:
             sys.modules.update(before)
 
     def _run_check(self, name: str, check: Callable[[], object], module: ModuleType) -> Check:
         rule, likely = rule_and_likely(inspect.getdoc(check) or "")
-        if self.endless >= (ENDLESS_MAX if self.whole else 1):
+        if self.endless >= (ENDLESS_MAX if self.options.run_all else 1):
             return Check(name, rule, CheckOutcome.NOT_TRIED)
-        call_log.setup.shrink = self.small and (self.whole or self._no_mistake_yet)
+        call_log.setup.shrink = self.options.shrink and (self.options.run_all or self._no_mistake_yet)
         if not call_log.setup.shrink:
             hypothesis_setup.dont_shrink(check)
         call_log.begin()
@@ -280,7 +223,7 @@ class PieceRun:
         )
         failure = replace(failure, edit_line=line)
         if forgotten is not None:
-            said = unawaited.advice(forgotten, self.chapter.starter_text)
+            said = unawaited.advice(forgotten, self.exercise.starter_text)
             failure = replace(failure, likely=said, edit_line=forgotten.lineno)
         elif outcome in (CheckOutcome.FAILED, CheckOutcome.RAISED, CheckOutcome.OURS):
             failure = self._with_silent_mistake(check, module, failure)
@@ -305,8 +248,8 @@ class PieceRun:
         if hypothesis_setup.is_property(check) or failure.kind is CallLogKind.OPERATIONS:
             return replace(failure, likely="", symptom="")
         # The mistake that an earlier check has found may cause this symptom too.
-        is_first = self.only or self._no_mistake_yet
-        known = is_first and symptom_matching.is_known(self.chapter, name, failure.symptom)
+        is_first = self.options.only or self._no_mistake_yet
+        known = is_first and symptom_matching.is_known(self.exercise, name, failure.symptom)
         return failure if known else replace(failure, likely="")
 
     def _passes_apart(self, check: Callable[[], object]) -> bool:
@@ -320,10 +263,10 @@ class PieceRun:
     def _outcome(self, check: Callable[[], object], likely: str) -> tuple[CheckOutcome, Failure | None]:
         printed: deque[str] = deque(maxlen=PRINTED_MAX)
         try:
-            with _printing_to(printed) if self.fenced else contextlib.nullcontext():
-                hypothesis_setup.run(check, self.seed)
+            with _printing_to(printed) if self.options.restricted else contextlib.nullcontext():
+                hypothesis_setup.run(check, self.options.seed)
         except BaseException as error:
-            if isinstance(error, KeyboardInterrupt) and not self.fenced:
+            if isinstance(error, KeyboardInterrupt) and not self.options.restricted:
                 raise
             outcome, failure = self.judge(error, likely)
             return outcome, replace(failure, printed=tuple(printed))
@@ -361,7 +304,7 @@ class PieceRun:
             failure = loader.failure_of(load_file.failed(error, self.piece))
             failure = with_call_log(failure, error_hints.likely(failure.got))
             return CheckOutcome.RAISED, _guessed(failure, guess, type(error))
-        place = f"{self.chapter.checks.name}, line {line_of(error, self.chapter.checks)}"
+        place = f"{self.exercise.checks_file.name}, line {line_of(error, self.exercise.checks_file)}"
         return CheckOutcome.OURS, with_call_log(Failure(got=load_file.described(error), why=place))
 
 
@@ -394,114 +337,3 @@ def _printing_to(printed: deque[str]) -> Iterator[None]:
 
     with Lines(take) as lines, contextlib.redirect_stdout(lines), contextlib.redirect_stderr(lines):
         yield
-
-
-# -- the process ---------------------------------------------------------------------------------
-
-
-def main(ahead_of: Key | None = None) -> None:
-    """Wait for a job, and do it. Meanwhile, load what the checks of this exercise need."""
-    sys.unraisablehook = lambda _: None  # after a simulation, unfinished coroutines are normal
-    signal.signal(signal.SIGALRM, signal.SIG_IGN)  # turns off the simulator's guard. Ours counts CPU time
-    if ahead_of is not None and not select.select([sys.stdin], [], [], 0)[0]:  # the job may be there already
-        _warm_up(exercise(ahead_of))
-    gc.freeze()
-    gc.enable()
-    code = 0
-    try:
-        if text := sys.stdin.buffer.read():  # nothing: the program that started us has ended
-            _do(msgspec.json.decode(text, type=Job))
-    except MemoryError:
-        code = Ending.MEMORY
-    except Exception:
-        traceback.print_exc(file=sys.__stderr__)
-        code = Ending.BUG
-    os._exit(code)  # at once, so the piece's exit handlers don't run
-
-
-def _warm_up(chapter: Exercise) -> None:
-    if isinstance(chapter, ProjectExercise):
-        from kvlab.course.runner.project_checker import Grading
-
-        importlib.import_module("kvlab.course.engine.worker_pool")
-        ours = mydb(2)  # its starter fails at once, so this also loads what a trace needs
-        Grading(ours, example(AFTER_CHAPTER[1]), whole=False, fenced=False).verdict()
-        return
-    checking.play(f"cluster stage={chapter.number}\nput k v")  # the first cluster takes three times as long
-    importlib.import_module("kvlab.course.pieces.host")
-    loader.all_own_code(chapter.number, {chapter.number: chapter.starter})
-    PieceRun(chapter, chapter.starter, only=chapter.check_names[:1]).grade()
-
-
-def _do(job: Job) -> None:
-    import resource  # missing in a browser, which only calls `grade`
-
-    where: Any = Path(job.folder, "traceback").open("w")  # noqa: SIM115  # stays open until the time is up
-    faulthandler.register(signal.SIGXCPU, where, chain=True)
-    faulthandler.dump_traceback_later(job.wait_s, exit=True, file=where)
-    memory = job.megabytes * 1024 * 1024 or resource.RLIM_INFINITY
-    cpu_s = math.ceil(time.process_time() + job.seconds)
-    for what, soft, hard in (
-        (resource.RLIMIT_FSIZE, FILE_BYTES_MAX, FILE_BYTES_MAX),  # an endless print must not fill the disk
-        (resource.RLIMIT_AS, memory, memory),  # macOS ignores it
-        (resource.RLIMIT_CPU, cpu_s, cpu_s + 5),
-        (resource.RLIMIT_CORE, 0, 0),
-    ):
-        with contextlib.suppress(ValueError, OSError):
-            resource.setrlimit(what, (soft, hard))
-    chapter = exercise(job.chapter)
-    chosen = job.only or [[] for _ in job.pieces]
-    skipping = design_breakpoints(lambda _: None) if job.skips_breakpoints else contextlib.nullcontext()
-    with Path(job.folder, "answer").open("wb") as answer, skipping:
-
-        def write(news: Answer) -> None:
-            answer.write(news.line(job.sign))
-            answer.flush()
-
-        for path, only in zip(job.pieces, chosen, strict=True):
-            importlib.invalidate_caches()
-            if job.questions is not None:
-                write(Answer(questions=_search_for_questions(job, Path(path), job.questions)))
-                continue
-            if isinstance(chapter, ProjectExercise):
-                verdict = _grade_design(job, chapter, Path(path), only, write)
-            else:
-                run = PieceRun(chapter, Path(path), job.seed, only, job.whole, job.small, job.tick_s)
-                verdict = run.grade()
-            write(Answer(verdict))
-
-
-def _search_for_questions(job: Job, piece: Path, wanted: Wanted) -> FileQuestions:
-    from kvlab.course.mydb.mutation.search import questions_about
-    from kvlab.course.mydb.task import task_named
-
-    _prepare_for_a_design(job)
-    return questions_about(task_named(str(job.chapter)), read_text(piece), wanted)
-
-
-def _prepare_for_a_design(job: Job) -> None:
-    signal.signal(signal.SIGALRM, signal.SIG_DFL)  # the guard of a replay would need a thread
-    tempfile.tempdir = job.folder  # so a kill leaves no file behind
-
-
-def _grade_design(
-    job: Job, of: ProjectExercise, piece: Path, only: Sequence[str], write: Callable[[Answer], None]
-) -> PieceVerdict:
-    from kvlab.course.runner.project_checker import Grading
-
-    _prepare_for_a_design(job)
-    grading = Grading(
-        of,
-        piece,
-        job.seed,
-        only,
-        whole=job.whole,
-        earlier=job.earlier,
-        checkpoint=job.checkpoint,
-        optional=job.optional,
-        cores=job.cores,
-        on_status=lambda status: write(Answer(status=status)),
-    )
-    if job.known is not None:
-        grading.on_result = lambda part, result: write(Answer(results={part: result}))
-    return grading.verdict(job.known)

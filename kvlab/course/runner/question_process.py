@@ -8,7 +8,8 @@ from pathlib import Path
 
 from kvlab.course.exercise_interface import Exercise
 from kvlab.course.mydb.mutation.question import FileQuestions, Wanted
-from kvlab.course.runner.child_process import MEMORY_MB, GraderProcess
+from kvlab.course.runner.child_process import GraderProcess
+from kvlab.course.runner.job import MEMORY_MB, CheckOptions, Job
 from kvlab.course.verdict import Ending
 
 
@@ -21,19 +22,15 @@ def search_in_a_process(
     memory_mb: int = MEMORY_MB,
     process: GraderProcess | None = None,
 ) -> FileQuestions:
-    """If the process hangs or dies, the result has no questions, and says why."""
+    """Return the questions about this text. If the process hangs or dies, there are none, and a reason."""
     limit_s = limit_s or of.limit_s
     try:
         with tempfile.TemporaryDirectory(prefix="kvlab-piece-") as folder:
             piece = Path(folder).resolve() / of.piece
             piece.write_text(text, encoding="utf-8-sig")
-            job = {
-                "chapter": of.found_by,
-                "pieces": [str(piece)],
-                "megabytes": memory_mb,
-                "questions": wanted,
-            }
-            output = (process or GraderProcess()).run({**job, "skips_breakpoints": True}, limit_s)
+            options = CheckOptions(memory_mb=memory_mb, skips_breakpoints=True)
+            job = Job(of.found_by, {str(piece): options}, limit_s, questions=wanted)
+            output = (process or GraderProcess()).run(job)
     except OSError as error:
         return FileQuestions(problem=f"the system refused what the search needs: {error.strerror}")
     if output.questions is not None:

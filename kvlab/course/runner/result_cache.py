@@ -11,7 +11,6 @@ import os
 import sys
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
-from enum import Enum, auto
 from functools import cache
 from pathlib import Path
 from typing import Literal
@@ -22,11 +21,10 @@ from msgspec.structs import replace
 import kvlab
 from kvlab.course.digests import digest
 from kvlab.course.engine.reuse_results import still_valid
-from kvlab.course.exercise_interface import ProjectExercise
-from kvlab.course.mydb.milestones import with_checkpoint
-from kvlab.course.mydb.task import Task
+from kvlab.course.exercise_interface import Exercise
 from kvlab.course.progress import user_state
-from kvlab.course.verdict import Check, Checkpoint, PartResults, PieceVerdict
+from kvlab.course.runner.job import Caching, CheckOptions
+from kvlab.course.verdict import Check, PartResults, Verdict
 from kvlab.script.find_demos import chapters_folder
 from kvlab.text.textfile import read_text
 
@@ -34,53 +32,49 @@ FILES_MAX = 50
 """One for each design and seed. The oldest ones go."""
 
 
-class Caching(Enum):
-    OFF = auto()
-    REFRESH = auto()  # run everything, and store the results
-    REUSE = auto()
-
-
 class _Entry(msgspec.Struct, frozen=True):
     parts: PartResults
-    verdict: PieceVerdict | None = None
+    verdict: Verdict | None = None
     """That of all checks, up to the first failure."""
-    format: Literal[1] = 1
+    format: Literal[2] = 2
 
 
 class ResultCache:
     """The results of one file, for one seed, kvlab and Python."""
 
-    def __init__(self, of: ProjectExercise, piece: Path, seed: int, earlier: str, caching: Caching) -> None:
-        """Raises OSError if the piece can't be read."""
-        self._of, self._earlier, self._text = of, earlier, read_text(piece)
-        key = _kvlab_files(), sys.version, of.key, repr(of.project), str(piece), seed, earlier
+    def __init__(self, exercise: Exercise, piece: Path, options: CheckOptions) -> None:
+        """Read the file and, if the options allow reuse, its entry. Raises OSError for the file."""
+        self._exercise, self._options, self._text = exercise, options, read_text(piece)
+        key = _kvlab_files(), sys.version, repr(exercise), str(piece), options.seed, options.previous_text
         name = hashlib.sha256(ascii(key).encode()).hexdigest()[:24]
         self._path = user_state.folder() / "results" / f"{name}.json"
         self._entry = _Entry(PartResults(self._text, {}))
-        if caching is Caching.REUSE:
+        if options.caching is Caching.REUSE:
             with suppress(OSError, msgspec.MsgspecError, UnicodeError):
                 self._entry = msgspec.json.decode(self._path.read_bytes(), type=_Entry)
 
     @property
     def parts(self) -> PartResults:
-        """They may be those of an earlier text. The grader decides which are still valid."""
+        """Return the stored results, maybe of an earlier text. The grader decides which are still valid."""
         return self._entry.parts
 
-    def verdict(self, checkpoint: Checkpoint | None) -> PieceVerdict | None:
-        """Return the verdict of exactly this text, if it has one."""
-        verdict, project = self._entry.verdict, self._of.project
-        if verdict is None or self.parts.text != self._text:
-            return None
-        verdict = replace(verdict, checkpoint=None, is_begun=True)
-        if checkpoint is None or not isinstance(project, Task):
-            return verdict
-        began_as = self._earlier or project.starter_text
-        return with_checkpoint(verdict, project, checkpoint, self._text, began_as)
+    @property
+    def _keeps_verdict(self) -> bool:
+        """Return whether the options are the usual ones. An entry has the whole verdict only for those."""
+        return self._options.run_optional and not (self._options.run_all or self._options.only)
 
-    def store(self, results: Mapping[str, Check], verdict: PieceVerdict | None) -> None:
+    def verdict(self) -> Verdict | None:
+        """Return the stored verdict of exactly this text, or None."""
+        verdict, options = self._entry.verdict, self._options
+        if verdict is None or not self._keeps_verdict or self.parts.text != self._text:
+            return None
+        return self._exercise.with_checkpoint(verdict, options.checkpoint, self._text, options.previous_text)
+
+    def store(self, results: Mapping[str, Check], verdict: Verdict) -> None:
+        """Add these results of parts to the file's entry, and the verdict if it's certain."""
         if {result.digest for result in results.values()} != {digest(self._text)}:
             return  # nothing has run, or the grader has read a later save
-        is_final = verdict is not None and verdict.is_grade and verdict.problem is None
+        is_final = self._keeps_verdict and verdict.is_grade and verdict.problem is None
         if not is_final and results.keys() <= still_valid(self.parts, self._text).keys():
             return  # the entry of the text before has at least as much
         entry = self._entry if self.parts.text == self._text else _Entry(PartResults(self._text, {}))

@@ -19,8 +19,10 @@ from collections.abc import Iterator, Mapping
 from hashlib import sha256
 from pathlib import Path
 
-from kvlab.course.chapters import Chapter, chapter, chapters, read_toml, rule_and_likely
-from kvlab.course.verdict import Failure, PieceVerdict
+from kvlab.course.chapters import chapter, chapters, read_toml
+from kvlab.course.pieces.piece import Piece, rule_and_likely
+from kvlab.course.runner.job import CheckOptions, Job
+from kvlab.course.verdict import Failure, Verdict
 
 FILE = "symptoms.toml"
 LENGTH_MAX = 100
@@ -45,16 +47,16 @@ def symptom(failure: Failure, raised: type[BaseException] | None = None) -> str:
     return text if len(text) <= LENGTH_MAX else f"{text[:LENGTH_MAX]}... {digest}"
 
 
-def is_known(of: Chapter, check: str, found: str) -> bool:
+def is_known(of: Piece, check: str, found: str) -> bool:
     """Return whether one of the chapter's wrong answers fails this check with this symptom."""
-    path = of.checks.with_name(FILE)
+    path = of.checks_file.with_name(FILE)
     return path.exists() and found in read_toml(path, dict[str, dict[str, str]]).get(check, {}).values()
 
 
 # -- writing the list ----------------------------------------------------------------------------
 
 
-def wrong_answers(of: Chapter) -> list[Path]:
+def wrong_answers(of: Piece) -> list[Path]:
     return sorted(of.wrong_folder.glob("*.py"))
 
 
@@ -63,22 +65,21 @@ def caught_by(path: Path) -> dict[str, bool]:
     return {check: not silent for check, silent in _CAUGHT.findall(path.read_text(encoding="utf-8"))}
 
 
-def graded(of: Chapter) -> dict[Path, PieceVerdict]:
+def graded(of: Piece) -> dict[Path, Verdict]:
     """Run each wrong answer through the checks that it names."""
-    from kvlab.course.runner.child_process import run  # a browser has no processes
+    from kvlab.course.runner.child_process import GraderProcess  # a browser has no processes
 
     wrong = wrong_answers(of)
     if unnamed := [path.name for path in wrong if not caught_by(path)]:
         raise ValueError(f"these don't say `Caught by: check_...` in their docstring: {unnamed}")
-    only = [list(caught_by(path)) for path in wrong]
-    job = {"chapter": of.number, "pieces": list(map(str, wrong)), "only": only, "whole": True}
-    output = run({**job, "small": False, "tick_s": 0.05}, limit_s=120)
+    files = {str(path): CheckOptions(only=[*caught_by(path)], shrink=False, tick_s=0.05) for path in wrong}
+    output = GraderProcess().run(Job(of.number, files, limit_s=120))
     if len(output.verdicts) < len(wrong):
         raise ValueError(f"the grader ended at {wrong[len(output.verdicts)].name}: {output.stderr}")
     return dict(zip(wrong, output.verdicts, strict=True))
 
 
-def as_toml(of: Chapter, verdicts: Mapping[Path, PieceVerdict]) -> str:
+def as_toml(of: Piece, verdicts: Mapping[Path, Verdict]) -> str:
     """Return the text of symptoms.toml for these verdicts of the wrong answers."""
     tables: dict[str, list[str]] = {name: [] for name in of.check_names}
     for path, verdict in verdicts.items():
@@ -92,10 +93,10 @@ def as_toml(of: Chapter, verdicts: Mapping[Path, PieceVerdict]) -> str:
     return head + "".join(f"\n[{name}]\n{''.join(rows)}" for name, rows in tables.items() if rows)
 
 
-def never_said(of: Chapter, verdicts: Mapping[Path, PieceVerdict]) -> Iterator[str]:
+def never_said(of: Piece, verdicts: Mapping[Path, Verdict]) -> Iterator[str]:
     """Yield the checks whose `Likely:` paragraph no wrong answer gets. No reader will see it either."""
     said = {one.failure.likely for verdict in verdicts.values() for one in verdict.checks if one.failure}
-    for check in ast.parse(of.checks.read_text(encoding="utf-8")).body:
+    for check in ast.parse(of.checks_file.read_text(encoding="utf-8")).body:
         if isinstance(check, ast.FunctionDef):
             _, likely = rule_and_likely(ast.get_docstring(check) or "")
             if likely and likely not in said:
@@ -104,7 +105,7 @@ def never_said(of: Chapter, verdicts: Mapping[Path, PieceVerdict]) -> Iterator[s
 
 def main(numbers: list[str]) -> None:
     for of in [chapter(int(number)) for number in numbers] or chapters().values():
-        verdicts, path = graded(of), of.checks.with_name(FILE)
+        verdicts, path = graded(of), of.checks_file.with_name(FILE)
         text = as_toml(of, verdicts)
         if not path.exists() or path.read_text(encoding="utf-8") != text:
             path.write_text(text, encoding="utf-8")

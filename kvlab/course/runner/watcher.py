@@ -17,6 +17,8 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Self
 
+from msgspec.structs import replace
+
 from kvlab.course.engine.reuse_results import has_same_results, names_a_line
 from kvlab.course.exercise_interface import Exercise
 from kvlab.course.progress import checkpoints
@@ -29,14 +31,25 @@ from kvlab.course.runner.child_process import (
     ignore,
     usable_cores,
 )
-from kvlab.course.runner.result_cache import Caching
-from kvlab.course.verdict import CheckStatus, PieceVerdict
+from kvlab.course.runner.job import Caching, CheckOptions
+from kvlab.course.verdict import CheckStatus, Verdict
 from kvlab.course.workspace import Workspace
 from kvlab.text.textfile import read_text
 from kvlab.usercode.load_file import Saves, file_state
 
 LOOK_S = 0.015
 """Seconds between two calls of `saved`."""
+
+
+def interactive_options(workspace: Workspace | None, exercise: Exercise) -> CheckOptions:
+    """Return the options for a reader who waits: stop at the first failure, use all cores and the cache."""
+    return CheckOptions(
+        run_all=False,
+        previous_text=earlier_text(workspace, exercise),
+        checkpoint=checkpoints.load(workspace, exercise),
+        cores=usable_cores(),
+        caching=Caching.REUSE,
+    )
 
 
 class FileWatcher:
@@ -72,7 +85,7 @@ class FileWatcher:
 
     def check(
         self, *, whole: bool = False, report: Report = ignore, caching: Caching = Caching.REUSE
-    ) -> PieceVerdict | None:
+    ) -> Verdict | None:
         """Check the file, and wait for the verdict. `whole`: explain every failure well, not only the first.
         `report` gets the status of a design's checks. They take long, so new code ends them.
 
@@ -98,20 +111,9 @@ class FileWatcher:
 
         try:
             version, text = self._version(), read_text(self.piece)
-            earlier = earlier_text(self.workspace, self.chapter)
-            verdict = check_piece(
-                self.chapter,
-                self.piece,
-                seed=self._seed,
-                only=self._only,
-                whole=whole,
-                process=process,
-                report=meanwhile,
-                earlier=earlier,
-                checkpoint=checkpoints.load(self.workspace, self.chapter),
-                cores=usable_cores(),
-                caching=caching,
-            )
+            options = interactive_options(self.workspace, self.chapter)
+            options = replace(options, seed=self._seed, only=self._only, run_all=whole, caching=caching)
+            verdict = check_piece(self.chapter, self.piece, options, process=process, report=meanwhile)
         except (PieceGone, FileNotFoundError):  # some editors remove the file for a moment
             self._saves.new = True
             return None
@@ -126,7 +128,7 @@ class FileWatcher:
     def _version(self) -> str:
         return self.workspace.version(self.chapter) if self.workspace else ""
 
-    def _save_progress(self, verdict: PieceVerdict, version: str) -> None:
+    def _save_progress(self, verdict: Verdict, version: str) -> None:
         if self._progress and verdict.is_grade:
             self._progress.note_checked(self.chapter, version, verdict.passed)
             checkpoints.save(self._progress, self.chapter, verdict)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from kvlab.course.projects.project import Project
+from kvlab.course.exercise_interface import Exercise
 from kvlab.errors import UserError, listed
 from kvlab.game.controller import reason_of
 from kvlab.game.defense.configuration import Configuration
@@ -17,7 +17,7 @@ from kvlab.game.move_history import Game
 Table = Sequence[tuple[Configuration, Sequence[Finding]]]
 
 
-def proofread_defense(won: Game, project: Project) -> tuple[list[str], bool]:
+def proofread_defense(won: Game, project: Exercise) -> tuple[list[str], bool]:
     """Try all settings. Return some sentences, and whether each boss can be content. Raises UserError."""
     defense = won.level.defense
     if defense is None:
@@ -70,7 +70,8 @@ def _too_easy(defense: Defense, table: Table) -> Iterator[str]:
                     yield f"With {extra.power}, kvlab doesn't beat {choice.name}."
 
 
-def _of_the_handout(table: Table, project: Project) -> Iterator[str]:
+def _of_the_handout(table: Table, project: Exercise) -> Iterator[str]:
     designs = {choice.design for choice, _ in table} - {project.starter_file}
     if names := sorted(design.name for design in designs if design is not None):
-        yield f"Copy {listed(names)} into the handout's {project.name}.files, or students get no defense."
+        folder = f"{project.checks_file.stem}.files"
+        yield f"Copy {listed(names)} into the handout's {folder}, or students get no defense."

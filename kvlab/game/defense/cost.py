@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from kvlab.course.chapters import Break
+from kvlab.course.exercise_interface import Break
 from kvlab.game.defense.configuration import Configuration, Options, defense_of
 from kvlab.game.level import Defense, Price
 from kvlab.game.simulated_cluster import Board

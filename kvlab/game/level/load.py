@@ -9,9 +9,8 @@ from typing import Any
 import msgspec
 from msgspec.structs import replace
 
-from kvlab.course.chapters import LEVEL, SECOND_LEVEL, Break, Chapter
-from kvlab.course.exercise_interface import Exercise
-from kvlab.course.projects.project import Project
+from kvlab.course.exercise_interface import Break, Exercise
+from kvlab.course.projects.project import Case
 from kvlab.course.projects.toml_errors import Mistake, read_file
 from kvlab.errors import UserError
 from kvlab.game.level.move_kinds import KINDS
@@ -30,21 +29,21 @@ FORMAT = 4
 
 def level_of(of: Exercise, *, second: bool = False) -> Level:
     """Return the first or second level of a chapter, or that of a case. Raises UserError."""
-    if second and not (isinstance(of, Chapter) and of.has_second_level):
+    if second and not of.has_second_level:
         raise UserError(f"{of.label} has no second level")
-    if isinstance(of, Chapter):
-        if not of.has_level:
-            raise UserError(f"{of.label} has no game. Break it with a scenario: `kvlab break {of.key} FILE`")
-        return read_level(of.file(SECOND_LEVEL if second else LEVEL), of.breaks)
-    if of.project.level_file is None:
+    if of.breaks and not of.has_level:
+        raise UserError(f"{of.label} has no game. Break it with a scenario: `kvlab break {of.key} FILE`")
+    if of.breaks:
+        return read_level(of.level_files[1 if second else 0], of.breaks)
+    if not (isinstance(of, Case) and of.has_level):
         raise UserError(f"{of.label} has no level")
-    return read_file(of.project.level_file, Level, partial(_on_the_starter, of.project), newest=FORMAT)
+    return read_file(of.level_files[0], Level, partial(_on_the_starter, of), newest=FORMAT)
 
 
 def levels_of(of: Exercise) -> list[Level]:
     """Return all its levels. Raises UserError."""
     levels = [level_of(of)] if of.has_level else []
-    if isinstance(of, Chapter) and of.has_second_level:
+    if of.has_second_level:
         levels.append(level_of(of, second=True))
     return levels
 
@@ -55,9 +54,8 @@ def read_level(path: Path, breaks: Break | None = None) -> Level:
     return read_file(path, Level, checked, newest=FORMAT, given={"folder": str(path.parent)}, usual=usual)
 
 
-def _on_the_starter(project: Project, level: Level) -> Level:
+def _on_the_starter(project: Case, level: Level) -> Level:
     """Return a case's level with its whole cluster. Raises Mistake."""
-    assert project.starter_file is not None
     if level.breaks.guarantee not in GUARANTEES:
         raise Mistake(("breaks", "guarantee"), f"expected one of {', '.join(GUARANTEES)}")
     if "stage=" in level.cluster:

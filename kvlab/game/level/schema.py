@@ -8,7 +8,7 @@ from typing import Literal, TypeAlias
 import msgspec
 from msgspec.structs import replace
 
-from kvlab.course.chapters import Break
+from kvlab.course.exercise_interface import Break
 from kvlab.game.level.move_kinds import KINDS, Kind
 from kvlab.script.commands import StartCluster
 from kvlab.script.guarantees import OF_THE_NODES

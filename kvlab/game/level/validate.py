@@ -9,7 +9,7 @@ from itertools import chain
 
 from msgspec.structs import replace
 
-from kvlab.course.chapters import Break
+from kvlab.course.exercise_interface import Break
 from kvlab.course.projects.toml_errors import Mistake, Place
 from kvlab.design.rpc import words
 from kvlab.errors import listed

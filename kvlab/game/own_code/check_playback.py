@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from kvlab.course.exercise_interface import ProjectExercise
+from kvlab.course.design_exercise import DesignExercise
 from kvlab.course.mydb.mutation.question import MutantQuestion
 from kvlab.course.verdict import Check
 from kvlab.debugger.recorded_run import (
@@ -67,13 +67,13 @@ class FailureController:
 class CheckController(FailureController):
     """Plays a check's scenario on the given source code. Raises KvlabError."""
 
-    def __init__(self, of: ProjectExercise, text: str, check: Check) -> None:
+    def __init__(self, of: DesignExercise, text: str, check: Check) -> None:
         self._of = of
         self.load(text, check)
 
     def load(self, text: str, check: Check) -> None:
         """Show another check. Raises KvlabError, and then the view stays as it is."""
-        of, project = self._of, self._of.project
+        of, project = self._of, self._of
         title = f"{project.title}: {check.name}"
         with saved_as(of.piece, text) as file:
             run = run_of_check(check, file, effort=FOR_THE_DEBUGGER)
@@ -83,7 +83,7 @@ class CheckController(FailureController):
 class MutantController(FailureController):
     """Plays the run of a question, on the text with its changed line. Raises KvlabError."""
 
-    def __init__(self, of: ProjectExercise, text: str, question: MutantQuestion) -> None:
+    def __init__(self, of: DesignExercise, text: str, question: MutantQuestion) -> None:
         title = f"A copy of {of.piece}, with line {question.mutant.line} changed"
         with saved_as(of.piece, question.mutant.applied_to(text)) as file:
             run = run_of_scenario(parse(question.scenario, "the question"), file, effort=FOR_THE_DEBUGGER)

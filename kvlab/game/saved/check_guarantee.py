@@ -8,8 +8,7 @@ from msgspec.structs import replace
 
 from kvlab.config import ClusterConfig
 from kvlab.course.breaking.attempt import Attempt, Became, Broken
-from kvlab.course.chapters import Break
-from kvlab.course.exercise_interface import Exercise
+from kvlab.course.exercise_interface import Break, Exercise
 from kvlab.game.level import Level
 from kvlab.game.saved.verify import won_in
 from kvlab.script.debugger import breakpoints

@@ -14,8 +14,9 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from kvlab.course.breaking import Became, Broken, objections, try_to_break
+from kvlab.course.catalog import exercises, find_exercise
 from kvlab.course.chapters import Chapter
-from kvlab.course.exercise_interface import Exercise, exercise, exercises
+from kvlab.course.exercise_interface import Exercise
 from kvlab.course.projects import workspace_files
 from kvlab.errors import UserError
 from kvlab.game import goals
@@ -97,7 +98,7 @@ def won_in(scenario: Scenario, folder: Path) -> tuple[Exercise, Level, Broken] |
     """
     with suppress(UserError):  # a level that can't be read has no wins, and a win has no other moves
         handout = workspace_files.project_file(folder.resolve())
-        for of in [exercise(str(handout))] if handout else exercises().values():
+        for of in [find_exercise(str(handout))] if handout else exercises().values():
             if scenario.cluster.stage not in (of.key, of.piece):
                 continue
             for level in levels_of(of):

@@ -12,7 +12,8 @@ from functools import cache
 from pathlib import Path
 
 import kvlab
-from kvlab.design.examples import AFTER_CHAPTER, example
+from kvlab.course.mydb.registry import SOLUTION_NAMES
+from kvlab.design.examples import example
 from kvlab.grade.roster.lookup import Student, joined
 from kvlab.grade.similarity import parsed, syntax_error
 from kvlab.grade.submissions import Submission
@@ -110,7 +111,7 @@ def _words(text: str) -> set[str]:
 @cache
 def _words_of_our_files() -> set[str]:
     """Return the words in the code that each student has from us, without its comments."""
-    return _words("\n".join(ast.unparse(parsed(example(name).read_bytes())) for name in AFTER_CHAPTER))
+    return _words("\n".join(ast.unparse(parsed(example(name).read_bytes())) for name in SOLUTION_NAMES))
 
 
 @cache

@@ -2,11 +2,10 @@
 
 import re
 
+from kvlab.course.catalog import short_label
 from kvlab.course.chapters import chapters
-from kvlab.course.exercise_interface import Exercise, short_label
-from kvlab.course.projects.project import MYDB
+from kvlab.course.exercise_interface import Exercise
 from kvlab.grade.roster.lookup import words
-from kvlab.grade.tracks import OTHER_WAY
 
 _ADDED = re.compile(r"^Assignment: |(\(\d+\)|\(Real\)|\[Total Pts.*|\|\d+|Points Grade.*)$")
 """What Moodle, Canvas, Blackboard and Brightspace add to the name of an assignment."""
@@ -40,15 +39,13 @@ def _plain(name: str) -> str:
 
 
 def _own_names(of: Exercise) -> list[str]:
-    if isinstance(of.key, int):
-        return [of.piece]
-    return [of.piece, short_label(of.key)]
+    return [of.piece, short_label(of.key)] if of.is_design else [of.piece]
 
 
 def _any_name(of: Exercise) -> str:
     names = [*_own_names(of), of.title]
-    if (number := OTHER_WAY[of.key] if of.key in MYDB else of.key) in chapters():
-        title = chapters()[int(number)].title
+    if (number := of.build_chapter) is not None:
+        title = chapters()[number].title
         names += [title, f"{number}. {title}", f"chapter {number}"]
     else:
         names += [f"{kind} {name}" for kind in ("project", "case") for name in names]

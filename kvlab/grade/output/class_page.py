@@ -7,8 +7,7 @@ from collections.abc import Iterator, Sequence
 from html import escape
 from pathlib import Path
 
-from kvlab.course.chapters import Chapter, chapters
-from kvlab.course.projects.project import MYDB_STEPS
+from kvlab.course.chapters import chapters
 from kvlab.grade.class_statistics import CommonFailure, Topic, Understood
 from kvlab.grade.exams.generate import Asked, question, templates
 from kvlab.grade.output.html import choices, colored_lines, sentence, write_page
@@ -110,12 +109,14 @@ def _designs(found: Understood) -> Iterator[str]:
 
 
 def _chapter(found: Understood) -> Iterator[str]:
-    name = found.chapter.label if found.chapter.key in MYDB_STEPS else found.chapter.label.capitalize()
+    name = found.chapter.label
+    if name != found.chapter.key:  # a key is what you type, so it keeps its case
+        name = name.capitalize()
     yield f"<h2>{name}: {escape(found.chapter.title)}</h2>"
     points = f"{found.passed} with all points, and {found.without_points} with none"
     teams = " A team counts once." if found.has_teams else ""
     yield f"<p>{found.handed_in} handed in <code>{found.chapter.piece}</code>: {points}.{teams}</p>"
-    if isinstance(found.chapter, Chapter) or found.chapter.key in MYDB_STEPS:
+    if found.chapter.solution_file is not None:
         yield from _milestones(found)
         yield from _question(found)
     else:

@@ -10,9 +10,11 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from kvlab.course import verdict_json
-from kvlab.course.exercise_interface import Exercise, label, mydb
-from kvlab.course.verdict import PieceVerdict
-from kvlab.course.verdict_text import verdict_lines
+from kvlab.course.catalog import label
+from kvlab.course.exercise_interface import Exercise
+from kvlab.course.mydb.step import mydb
+from kvlab.course.verdict import Verdict
+from kvlab.course.verdict_text import Layout, verdict_lines
 from kvlab.errors import listed
 from kvlab.grade.batch import Graded
 from kvlab.grade.results_writer import Results
@@ -124,9 +126,7 @@ def _points(one: Graded, named: Sequence[Exercise]) -> Iterator[str]:
         yield ""
 
 
-def _text(
-    submission: Submission, verdicts: Sequence[PieceVerdict], named: Sequence[Exercise]
-) -> Iterator[str]:
+def _text(submission: Submission, verdicts: Sequence[Verdict], named: Sequence[Exercise]) -> Iterator[str]:
     """Explain the results, and what to do next."""
     if submission.unrecognized:
         yield f"This can't be graded: {'. '.join(submission.unrecognized.values())}."
@@ -151,7 +151,7 @@ def _text(
         yield ""
 
 
-def report(verdict: PieceVerdict) -> Iterator[str]:
+def report(verdict: Verdict) -> Iterator[str]:
     """Format a verdict as a text that explains every failure."""
     again = f"kvlab check {verdict.chapter}" if verdict.seed == 1 else ""
-    return (line for line, _ in verdict_lines(verdict, again, whole=True, brief=True))
+    return (line for line, _ in verdict_lines(verdict, again, Layout(whole=True, brief=True)))

@@ -8,8 +8,8 @@ Invariant: no column is added unasked while an assignment of the gradebook may b
 import re
 from collections.abc import Iterator, Mapping, Sequence
 
-from kvlab.course.exercise_interface import Exercise, exercise, label
-from kvlab.course.projects.project import MYDB
+from kvlab.course.catalog import find_exercise, label
+from kvlab.course.exercise_interface import Exercise
 from kvlab.course.verdict import Key
 from kvlab.errors import UserError, listed
 from kvlab.grade.batch import Graded
@@ -67,7 +67,12 @@ def _assignments(book: ClassList) -> list[str]:
 
 def _new_column(book: ClassList, of: Exercise, graded: Sequence[Exercise]) -> str:
     """Name it as the syllabus does, after the chapter. Next to its piece, mydb-3 needs a name of its own."""
-    if of.key in MYDB and (piece := exercise(OTHER_WAY[of.key])) not in graded and book.system:
+    if (
+        of.is_design
+        and of.key in OTHER_WAY
+        and (piece := find_exercise(OTHER_WAY[of.key])) not in graded
+        and book.system
+    ):
         of = piece
     return SYSTEMS[book.system][2].format(of.label.capitalize(), of.title)
 

@@ -2,7 +2,8 @@
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from kvlab.course.exercise_interface import Exercise, label, short_label
+from kvlab.course.catalog import label, short_label
+from kvlab.course.exercise_interface import Exercise
 from kvlab.course.verdict import Key
 from kvlab.course.verdict_json import problem
 from kvlab.grade.batch import Graded

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 
-from kvlab.course.exercise_interface import short_label
+from kvlab.course.catalog import short_label
 from kvlab.grade.saved_games import Win
 
 FILE = "wins.csv"

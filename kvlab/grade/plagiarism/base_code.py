@@ -5,11 +5,11 @@ import textwrap
 from collections.abc import Iterable, Iterator, Sequence
 from functools import cache
 
-from kvlab.course.exercise_interface import Exercise, ProjectExercise
+from kvlab.course.exercise_interface import Exercise
+from kvlab.course.mydb.registry import SOLUTION_NAMES
 from kvlab.course.mydb.solutions import solution_text
-from kvlab.course.mydb.task import Task
-from kvlab.course.projects.project import MYDB_STEPS
-from kvlab.design.examples import AFTER_CHAPTER, EXAMPLES, example
+from kvlab.course.mydb.step import MydbStep
+from kvlab.design.examples import EXAMPLES, example
 from kvlab.grade.plagiarism.tokens import token_sequences
 from kvlab.grade.plagiarism.winnowing import all_hashes
 
@@ -25,16 +25,16 @@ def starter_hashes(of: Exercise) -> set[int]:
 
 def tip_hashes(of: Exercise) -> set[int]:
     """Return the k-grams of the code in the tips. Those of mydb are diffs, which add up to our files."""
-    if isinstance(of, ProjectExercise) and isinstance(task := of.project, Task):
-        return _hashes_of(solution_text(task.step, done + 1) for done in range(len(task.milestones)))
+    if isinstance(of, MydbStep):
+        return _hashes_of(solution_text(of.number, done + 1) for done in range(len(of.milestones)))
     return _hashes_of(code for tip in of.hints for code in _code_blocks(tip.text))
 
 
 def _examples_for(of: Exercise) -> Sequence[str]:
     """Return the names of our designs that a student may have begun from."""
-    if of.key in MYDB_STEPS:
-        return AFTER_CHAPTER[: MYDB_STEPS.index(str(of.key))]
-    return (*EXAMPLES, *AFTER_CHAPTER) if isinstance(of, ProjectExercise) else ()
+    if of.starts_as_copy and of.starter_file:
+        return SOLUTION_NAMES[: SOLUTION_NAMES.index(of.starter_file.stem)]
+    return (*EXAMPLES, *SOLUTION_NAMES) if of.is_design else ()
 
 
 def _code_blocks(markdown: str) -> Iterator[str]:

@@ -10,8 +10,8 @@ from itertools import cycle, islice
 
 import msgspec
 
-from kvlab.course.exercise_interface import Exercise, mydb, solution_file
-from kvlab.course.projects.project import MYDB_STEPS
+from kvlab.course.catalog import our_mydb
+from kvlab.course.exercise_interface import Exercise
 from kvlab.grade.plagiarism.base_code import starter_hashes, tip_hashes
 from kvlab.grade.plagiarism.tokens import Token, token_sequences
 from kvlab.grade.plagiarism.winnowing import Fingerprints, all_hashes, covered, fingerprints
@@ -135,7 +135,7 @@ def _documents(submissions: Sequence[Submission], of: Exercise, base: set[int]) 
 
 
 def _solution(of: Exercise, base: set[int]) -> Document | None:
-    if (path := solution_file(of)) is None:
+    if (path := of.solution_file) is None:
         return None
     text = path.read_bytes()
     return Document(text, _without(_our_fingerprints(text), base), solves=of)
@@ -149,9 +149,11 @@ def _our_fingerprints(text: bytes) -> Fingerprints:
 
 def _with_later_steps(of: Exercise) -> list[Exercise]:
     """Our file of a later chapter of mydb passes most checks of this one too."""
-    if of.key not in MYDB_STEPS:
-        return [of]
-    return [mydb(step) for step in range(MYDB_STEPS.index(str(of.key)) + 1, len(MYDB_STEPS) + 1)]
+    steps = [of]
+    for step in our_mydb().values():
+        if step.previous == steps[-1]:
+            steps.append(step)
+    return steps
 
 
 def _is_solution(document: Document, solution: Document) -> bool:
@@ -187,9 +189,8 @@ def _own_part(document: Document, tips: set[int], of: Exercise) -> Document:
 
 def _files_before(author: Submission, of: Exercise) -> list[bytes]:
     """Return what this student has handed in for the step of mydb before this one."""
-    if of.key not in MYDB_STEPS[1:]:
+    if (before := of.previous) is None:
         return []
-    before = mydb(MYDB_STEPS.index(str(of.key)))
     files = ((one.inside[-1], one.file.data) for one in author.files)
     return [text for name, text in files if text and chapter_of(name, text, [before]) == before]
 

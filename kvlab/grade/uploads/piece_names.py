@@ -6,9 +6,8 @@ from collections.abc import Sequence
 from functools import cache
 from typing import NamedTuple
 
-from kvlab.course.chapters import Chapter
-from kvlab.course.exercise_interface import Exercise, exercises
-from kvlab.course.projects.project import MYDB
+from kvlab.course.catalog import exercises
+from kvlab.course.exercise_interface import Exercise
 from kvlab.grade.similarity import code_lines, parsed, syntax_error
 from kvlab.text.textfile import text_of
 
@@ -38,7 +37,7 @@ def all_chapters(named: Sequence[Exercise] = ()) -> list[Exercise]:
 
 def _pattern(chapter: Exercise) -> str:
     """gift_card.py may arrive as gift-card.py, and mydb_5.py as mydb05.py. But mydb_10.py isn't mydb_1.py."""
-    if chapter.key in MYDB:
+    if chapter.module[-1].isdigit() and not chapter.is_teachers:
         return chapter.module.replace("_", "[-_ ]?0?") + r"(?!\d)"
     return chapter.module.lower().replace("_", "[-_ ]?")
 
@@ -51,7 +50,7 @@ def _mentioned(name: str, named: Sequence[Exercise]) -> list[Exercise]:
 
 def counts(chapter: Exercise, named: Sequence[Exercise]) -> bool:
     """Return whether a chapter can count. If you name some, only those do. An optional one must be named."""
-    return chapter in named if named else chapter.key in MYDB or not chapter.optional
+    return chapter in named if named else not chapter.optional
 
 
 def chapter_of(name: str, data: bytes, named: Sequence[Exercise] = ()) -> Exercise | None:
@@ -69,8 +68,8 @@ def says_mydb(name: str) -> bool:
 def _without_ending(name: str, data: bytes, named: Sequence[Exercise]) -> Exercise | None:
     """Return the exercise of a file such as `ring` or ring.txt, if its code agrees with its name."""
     chapter = chapter_meant(re.sub(r"(?i)\.txt$", "", name) + ".py", named)
-    if isinstance(chapter, Chapter):
-        return chapter if chapter.asked & _defined(data) else None
+    if chapter and chapter.required_names:
+        return chapter if chapter.required_names & _defined(data) else None
     return chapter if chapter and is_design(name, data) else None
 
 
@@ -84,7 +83,7 @@ def _defined(data: bytes) -> set[str]:
 def has_other_code(data: bytes, chapter: Exercise) -> bool:
     """Return whether a file such as `Anna Ring.py` has classes or functions, but none of this chapter."""
     defined = _defined(data)
-    return isinstance(chapter, Chapter) and bool(defined) and chapter.asked.isdisjoint(defined)
+    return bool(chapter.required_names and defined) and chapter.required_names.isdisjoint(defined)
 
 
 def may_be_piece(name: str, chapter: Exercise) -> bool:
@@ -112,7 +111,7 @@ def chapter_meant(name: str, named: Sequence[Exercise] = ()) -> Exercise | None:
 def chapter_written(data: bytes) -> Exercise | None:
     """Return the chapter whose names this file defines, whatever the file's name is."""
     defined = _defined(data)
-    return next((one for one in _ours() if isinstance(one, Chapter) and one.asked <= defined), None)
+    return next((one for one in _ours() if one.required_names and one.required_names <= defined), None)
 
 
 def is_design(name: str, data: bytes) -> bool:

@@ -11,8 +11,8 @@ from functools import cache
 
 from kvlab.course.chapters import chapters
 from kvlab.course.exercise_interface import Exercise
+from kvlab.course.mydb.registry import MYDB_STEPS
 from kvlab.course.progress.file import PROGRESS
-from kvlab.course.projects.project import MYDB_STEPS
 from kvlab.course.verdict import Key
 from kvlab.grade.roster.lookup import Names, Student, key_of
 from kvlab.grade.similarity import code_lines

@@ -16,7 +16,7 @@ from markdown_it.tree import SyntaxTreeNode as Node
 from rich.text import Text
 
 from kvlab.course.curriculum import LESSONS, Step
-from kvlab.course.projects.project import CASES
+from kvlab.course.projects.registry import CASES
 from kvlab.course.released_files import with_includes
 from kvlab.lab.book import blocks as kinds
 from kvlab.lab.book import glossary, links

@@ -6,6 +6,7 @@ from collections.abc import Callable
 from functools import partial
 from typing import Protocol
 
+from kvlab.course.catalog import find_exercise, our_cases
 from kvlab.course.curriculum import (
     FINALE,
     FINALE_PAGE,
@@ -17,7 +18,7 @@ from kvlab.course.curriculum import (
     Stop,
     ending_of,
 )
-from kvlab.course.exercise_interface import ProjectExercise, exercise, our_cases
+from kvlab.course.design_exercise import DesignExercise
 from kvlab.errors import UserError, listed
 from kvlab.lab.book import links
 from kvlab.lab.book.open_game import Games
@@ -37,7 +38,7 @@ class Pages(Protocol):
     def text_side(self) -> links.Side: ...
     def open_lesson(self, number: int) -> None: ...
     def open_further(self, number: int, heading: str) -> None: ...
-    def open_project(self, of: ProjectExercise) -> None: ...
+    def open_project(self, of: DesignExercise) -> None: ...
     def read_lesson(self, lesson: Lesson) -> None: ...
     def turn(self, side: links.Side) -> None: ...
 
@@ -73,7 +74,7 @@ class Navigation:
             case Step.LEARN:
                 self._book.turn("cluster")
             case Step.BREAK:
-                self._games.open(exercise(stop.key))
+                self._games.open(find_exercise(stop.key))
             case Step.BUILD:
                 self._book.turn("exercise")
             case Step.REPAIR:

@@ -10,7 +10,8 @@ from typing import Any
 
 from kvlab.course.chapters import Chapter
 from kvlab.course.curriculum import Stop, stop_of
-from kvlab.course.exercise_interface import Exercise, ProjectExercise
+from kvlab.course.design_exercise import DesignExercise
+from kvlab.course.exercise_interface import Exercise
 from kvlab.course.progress import user_state
 from kvlab.course.workspace import Workspace
 from kvlab.errors import UserError
@@ -36,7 +37,7 @@ class BookContext:
 
     def __init__(self, app: TerminalApp[Any], runs: Runs, chapter: Chapter, look: Theme) -> None:
         self.app, self.runs, self.chapter, self.look = app, runs, chapter, look
-        self.project: ProjectExercise | None = None  # while one is open, it takes the place of the chapter
+        self.project: DesignExercise | None = None  # while one is open, it takes the place of the chapter
         self.mark, self.reader = user_state.bookmark(), Reader(user_state.reader_workspace())
         self.here: Callable[[], Stop | None] = lambda: None  # the step on the screen. The book knows it
         self.side: Side = "cluster"
@@ -59,7 +60,7 @@ class BookContext:
 
     @property
     def in_case(self) -> bool:
-        return self.project is not None and bool(self.project.project.starter)
+        return self.project is not None and self.project.needs_repair
 
     def here_in_code(self) -> Stop | None:
         """Return the step in which you edit the open file. A project belongs to none."""

@@ -20,7 +20,7 @@ from typing import Literal
 import msgspec
 
 from kvlab import stages
-from kvlab.course.mydb.step_files import mydb_file
+from kvlab.course.mydb.registry import step_of_file
 from kvlab.design.loader import WARNINGS, declared
 from kvlab.errors import KvlabError, listed
 from kvlab.fuzz.judge import Judged, Kind
@@ -61,7 +61,7 @@ def _searching(path: Path, elsewhere: bool) -> Iterator[FuzzResult | None]:
     passed, sizes = 0, set[int]()
     try:
         config = hurried(declared(path))
-        if mydb_file(path):  # its task has the promises, and its class needn't. Its tour names the checks
+        if step_of_file(path):  # its task has the promises, and its class needn't. Its tour names the checks
             yield FuzzResult("skipped", "")
             return
         tally = FuzzStatistics(stages.find(config.stage))

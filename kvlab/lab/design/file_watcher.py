@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from kvlab import stages
 from kvlab.config_check import checked
-from kvlab.course.mydb.step_files import mydb_file
+from kvlab.course.mydb.registry import step_of_file
 from kvlab.design.loader import declared
 from kvlab.errors import UserError
 from kvlab.lab.actions import DESIGNING
@@ -40,7 +40,7 @@ class FileWatcher:
         self._controls, self._runner, self._show_board = controls, controls.runner, show_board
         self.path = Path(stages.find(controls.driver.config.stage).file)
         self.finding: FuzzResult | None = None  # None: the fuzzer still runs
-        self._until_found = "skipped" if mydb_file(self.path) else ""  # a chapter's file is only loaded
+        self._until_found = "skipped" if step_of_file(self.path) else ""  # a chapter's file is only loaded
         self._loaded = self._saved = file_state(self.path)  # what your cluster runs, and the last save
         self._found_at = -1  # how many lines had begun then
         self._watched = self._busy = False

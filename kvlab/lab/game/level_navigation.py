@@ -148,7 +148,7 @@ class Levels:
         return isinstance(self._play, OwnCodeController | RepairController) and self._play.has_beaten_yours
 
     def _has_harder_level(self) -> bool:
-        return isinstance(self.chapter, Chapter) and self.chapter.has_second_level and not self._is_second
+        return self.chapter.has_second_level and not self._is_second
 
     def _note_win(self, scenario: str) -> str:
         key = self.chapter.key
@@ -158,8 +158,8 @@ class Levels:
 
     def _following(self) -> Chapter | None:
         """Return the chapter of the next level, once you have won this one."""
-        key = self.chapter.key
-        if not isinstance(key, int) or key not in self.won:
+        key = self.chapter.build_chapter
+        if key is None or key not in self.won:
             return None
         return next((of for of in chapters().values() if of.number > key and of.has_level), None)
 
@@ -177,7 +177,7 @@ class Levels:
         return found.beyond if offer == SKIP and self._can_go_on(self._play.view()) else found.following
 
     def _can_go_on(self, view: View) -> bool:
-        return isinstance(self.chapter, Chapter) and self.chapter.key in self.won and view.is_finished
+        return not self.chapter.needs_repair and self.chapter.key in self.won and view.is_finished
 
     def view(self) -> View:
         """Return what to show now."""
@@ -189,7 +189,7 @@ class Levels:
                 view = replace(view, tools=(*view.tools, Offer(SKIP, self._skip_label(view, found))))
         if view.phase == "won":
             view = replace(view, offers=tuple(one for one in view.offers if one.id != SAME_AS["again"]))
-        if not isinstance(self.chapter, Chapter):
+        if self.chapter.needs_repair:
             return self._of_a_case(view)
         view = replace(view, offers=(*view.offers, *self._other_levels(view)))
         if (view.phase == "won" or view.is_finished) and self._following() is not None:
@@ -203,7 +203,7 @@ class Levels:
 
     def _skip_label(self, view: View, found: Way) -> str:
         stop = found.beyond if self._can_go_on(view) else found.following
-        return f"Skip to {stop.step}" if stop is not None and isinstance(self.chapter, Chapter) else "Skip"
+        return f"Skip to {stop.step}" if stop is not None and not self.chapter.needs_repair else "Skip"
 
     def _other_levels(self, view: View) -> Iterator[Offer]:
         is_won = view.phase == "won" or view.is_finished
@@ -249,7 +249,7 @@ class Levels:
         wins = [f"You won {level_name(key)}. {saved}" for key, saved in self.won.items()]
         if self.has_beaten_yours():
             wins.append(f"You won {level_name(self.chapter.key)} against your own code. That isn't saved.")
-        if wins and not isinstance(self.chapter, Chapter):
+        if wins and self.chapter.needs_repair:
             verb = "check" if self._has_repair() else "repair"
             wins.append(f"To {verb} {self.chapter.piece}, type `kvlab watch {self.chapter.key}`.")
         return "\n".join(wins) or f"You haven't won {level_name(self.chapter.key)} this time."

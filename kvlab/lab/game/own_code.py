@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import NamedTuple, TypeAlias
 
 from kvlab.config import OwnCode
-from kvlab.course.exercise_interface import Exercise, ProjectExercise
+from kvlab.course.exercise_interface import Exercise
 from kvlab.course.workspace import Workspace
 from kvlab.game.controller import GameController
 from kvlab.game.level import Level
@@ -32,7 +32,7 @@ class OwnFiles(NamedTuple):
     @classmethod
     def of_case(cls, of: Exercise, mine: Workspace | None, piece: Path | None = None) -> OwnFiles:
         """Return your files of a case. `piece` replaces the one in your folder."""
-        if mine is None or not isinstance(of, ProjectExercise):
+        if mine is None or not of.is_design:
             return cls(repair=piece)
         with contextlib.suppress(OSError):  # you can play without the file
             mine.add(of)

@@ -5,12 +5,11 @@ from __future__ import annotations
 import contextlib
 
 from kvlab.course import curriculum
-from kvlab.course.chapters import chapters
+from kvlab.course.catalog import find_exercise, our_keys
 from kvlab.course.curriculum import AT, TRACK, Noted, Stop
-from kvlab.course.exercise_interface import Exercise, exercise
+from kvlab.course.exercise_interface import Exercise
 from kvlab.course.progress import user_state
 from kvlab.course.progress.file import done_in
-from kvlab.course.projects.project import CASES, OURS
 from kvlab.course.verdict import Key
 from kvlab.course.workspace import Workspace, free_name
 from kvlab.errors import UserError
@@ -24,7 +23,7 @@ NOT_KEPT = (
 
 def _is_ours(key: Key) -> bool:
     """A new folder has no place for the win of a teacher's case."""
-    return key in (*chapters(), *OURS, *CASES)
+    return key in our_keys()
 
 
 def _waiting_in(mark: user_state.Bookmark) -> Noted:
@@ -144,7 +143,7 @@ class Reader:
         there = mine.progress() if notes else {}
         for (key, word), text in notes.items():
             if word == "break" and str(key) in mark.wins:
-                self._bring_win(mine, exercise(key), mark.wins[str(key)])
+                self._bring_win(mine, find_exercise(key), mark.wins[str(key)])
             elif (key, word) not in there:
                 mine.note(key, word, text)
         if there.keys() - {TRACK} and curriculum.place(there) != curriculum.place(mine.progress()):

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 
 import msgspec
 
+from kvlab.course.catalog import our_projects
 from kvlab.course.chapters import Chapter, chapters
 from kvlab.course.curriculum import (
     FINALE,
@@ -19,7 +20,7 @@ from kvlab.course.curriculum import (
     steps_of,
     way,
 )
-from kvlab.course.exercise_interface import ProjectExercise, our_projects
+from kvlab.course.design_exercise import DesignExercise
 from kvlab.errors import listed
 from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.format_values import fit, shortened, wrapped
@@ -58,7 +59,7 @@ def lesson_rows() -> dict[int, Lesson]:
     return dict(enumerate(LESSONS, start=finale_row()))
 
 
-def project_rows() -> dict[int, ProjectExercise]:
+def project_rows() -> dict[int, DesignExercise]:
     """Return the projects, by the numbers that stand for them."""
     return dict(enumerate(our_projects().values(), start=finale_row() + len(LESSONS)))
 
@@ -146,10 +147,10 @@ def _about_lesson(canvas: Canvas, y: int, of: Lesson) -> int:
     return canvas.write(2, y + 1, wrapped(of.about, canvas.width - 4))
 
 
-def _about_project(canvas: Canvas, y: int, of: ProjectExercise) -> int:
+def _about_project(canvas: Canvas, y: int, of: DesignExercise) -> int:
     canvas.put(2, y, f"Project {of.name}: {of.title}", TEXT, bold=True)
-    ideas = listed(f"{number}" for number in of.project.chapters)
-    about = f"{of.project.needs_line} Chapters that help: {ideas}."
+    ideas = listed(f"{number}" for number in of.chapters)
+    about = f"{of.needs_line} Chapters that help: {ideas}."
     return canvas.write(2, y + 1, wrapped(about, canvas.width - 4))
 
 

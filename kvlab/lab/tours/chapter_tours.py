@@ -15,7 +15,7 @@ from msgspec.structs import replace
 from kvlab import stages
 from kvlab.course.mydb.check_thresholds import AGREE_S, CARTS_MAX, HANDOFF_S, NOTICE_S, REPAIR_S
 from kvlab.course.mydb.contract import SLACK
-from kvlab.course.mydb.step_files import MydbFile, mydb_file
+from kvlab.course.mydb.registry import StepEntry, step_of_file
 from kvlab.lab.sample_writes import CART
 from kvlab.lab.tours.claims import (
     Claim,
@@ -203,10 +203,10 @@ def chapter_tour_of(model: Model) -> TourPlan | None:
     Only the first write makes the file name the cart's replicas, so ask again after that.
     """
     stage, nodes = stages.find(model.config.stage), model.config.nodes
-    if not stage.calls or (file := mydb_file(stage.file)) is None or nodes != file.nodes:
+    if not stage.calls or (file := step_of_file(stage.file)) is None or nodes != file.nodes:
         return None
-    tour, named = CHAPTER_TOURS[file.step], model.placed.get(CART)
-    if not set(tour.features) <= set(stage.features):
+    tour, named = CHAPTER_TOURS.get(file.name), model.placed.get(CART)
+    if tour is None or not set(tour.features) <= set(stage.features):
         return None
     if tour.replicas and named is not None and not tour.replicas <= len(named) < nodes:
         return None
@@ -214,11 +214,11 @@ def chapter_tour_of(model: Model) -> TourPlan | None:
 
 
 @lru_cache(maxsize=8)
-def _plan(file: MydbFile, *, watches: bool) -> TourPlan:
+def _plan(file: StepEntry, *, watches: bool) -> TourPlan:
     """A file that `watches` for failures may refuse writes until it has heard of the other servers."""
     peers = range(2, file.nodes + 1) if watches else ()
     heard = tuple(until(f"n1 sees n{peer} = alive", NOTICE_S) for peer in peers)
-    tour = CHAPTER_TOURS[file.step]
+    tour = CHAPTER_TOURS[file.name]
     opening = replace(
         OPENING, setup=heard, lines=(MILK,), expects=(), claims=(tour.opens,) if tour.opens else ()
     )

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from kvlab import stages
 from kvlab.config import ClusterConfig
-from kvlab.course.mydb.step_files import mydb_file
+from kvlab.course.mydb.registry import step_of_file
 from kvlab.lab.drawing.canvas import Size
 from kvlab.script.help import Page
 from kvlab.text.cells import without_controls
@@ -23,9 +23,9 @@ from kvlab.world.child_imports import same_imports
 def check_arguments(config: ClusterConfig, check: str) -> list[str]:
     """Return the words after `kvlab` that run this check on the cluster's file, or with "" all checks."""
     path = Path(stages.find(config.stage).file)
-    file = mydb_file(path)
+    file = step_of_file(path)
     assert file is not None  # only its tour names checks
-    return ["check", file.step, "--piece", str(short_path(path)), *(["--only", check] if check else [])]
+    return ["check", file.name, "--piece", str(short_path(path)), *(["--only", check] if check else [])]
 
 
 def check_line(config: ClusterConfig, check: str) -> str:

@@ -11,10 +11,9 @@ from msgspec.structs import replace
 from kvlab import stages
 from kvlab.config import ClusterConfig, usual_for
 from kvlab.config_check import checked
+from kvlab.course.catalog import find_design_exercise, find_exercise
 from kvlab.course.engine.run_checks import cluster_of
-from kvlab.course.exercise_interface import ProjectExercise, exercise
 from kvlab.course.mydb.contract import contract_for
-from kvlab.course.mydb.task import Task
 from kvlab.course.projects.project import Project
 from kvlab.course.verdict import Key
 from kvlab.design.loader import WARNINGS, declared
@@ -67,8 +66,8 @@ class Action(msgspec.Struct, frozen=True):
 
 def config_for(file: Path, chapter: Key | None) -> ClusterConfig:
     """Return the cluster that an exercise's checks use. Raises KvlabError."""
-    if chapter is not None and isinstance(of := exercise(chapter), ProjectExercise):
-        config = without_a_step_budget(cluster_of(of.project, file, 1))
+    if chapter is not None and find_exercise(chapter).is_design:
+        config = without_a_step_budget(cluster_of(find_design_exercise(str(chapter)), file, 1))
         return replace(config, chance="stream")  # with "named", Ann and Ben would be one client
     stage = declared(file)
     nodes = NODES_TO_PLACE if stages.find(stage).places else NODES
@@ -77,8 +76,8 @@ def config_for(file: Path, chapter: Key | None) -> ClusterConfig:
 
 def project_of(chapter: Key | None) -> Project | None:
     """Return the project or the case. A chapter's task is neither."""
-    of = None if chapter is None else exercise(chapter)
-    return of.project if isinstance(of, ProjectExercise) and not isinstance(of.project, Task) else None
+    of = None if chapter is None else find_exercise(chapter)
+    return of if isinstance(of, Project) else None
 
 
 def _contract_of(project: Project) -> Contract:

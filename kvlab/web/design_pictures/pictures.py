@@ -7,7 +7,7 @@ from itertools import groupby
 
 from kvlab import stages
 from kvlab.copies import Key
-from kvlab.course.mydb.step_files import mydb_file
+from kvlab.course.mydb.registry import step_of_file
 from kvlab.facts.design import sentences
 from kvlab.facts.design.beliefs import Beliefs, beliefs_of
 from kvlab.facts.design.placement import Placement, Sample, extra_copies, place_of, placement_of
@@ -42,7 +42,7 @@ def pictures_of(model: Model, key: Key) -> Pictures:
         _beliefs(beliefs_of(model)) if stage.watches else None,
         _repair(model, key) if has_peers else None,
     )
-    file = mydb_file(stage.file)
+    file = step_of_file(stage.file)
     return Pictures([one for one in found if one is not None], file.picture if file else None)
 
 

@@ -4,16 +4,14 @@ from __future__ import annotations
 
 from typing import Any
 
+from kvlab.course.design_exercise import DesignExercise
 from kvlab.course.engine import status_text
-from kvlab.course.engine.check_parts import parts_of
-from kvlab.course.mydb.task import Task
-from kvlab.course.projects.project import Project
 from kvlab.course.verdict import CheckOutcome, CheckStatus
 
 
-def parts_for_page(project: Project) -> list[dict[str, Any]]:
+def parts_for_page(project: DesignExercise) -> list[dict[str, Any]]:
     """`square` is the index of a part's milestone or check. `soFar` is true once all before it pass."""
-    parts = parts_of(project)
+    parts = project.check_parts()
     groups = [*dict.fromkeys(part.group for part in parts)]
     total = len({part.group for part in parts if part.check})
     own = len({part.group for part in parts if part.is_own})
@@ -26,10 +24,10 @@ def parts_for_page(project: Project) -> list[dict[str, Any]]:
                 "name": part.name,
                 "rule": part.rule,
                 "runs": part.runs,
-                "unit": status_text.unit_of(part.milestone),
+                "unit": part.unit,
                 "isOwn": part.is_own,
                 "square": square,
-                "soFar": status_text.so_far(status, is_mydb=isinstance(project, Task)),
+                "soFar": status_text.so_far(status, has_milestones=bool(project.milestones)),
                 "label": status_text.now_checking(status),
             }
         )

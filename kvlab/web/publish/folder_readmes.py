@@ -13,12 +13,13 @@ from functools import partial
 from pathlib import Path
 
 from kvlab import stages
-from kvlab.course.chapters import LEVEL, Chapter, chapters
+from kvlab.course.catalog import our_cases, our_projects
+from kvlab.course.chapters import Chapter, chapters
 from kvlab.course.curriculum import Step, Stop, Track, steps_of
-from kvlab.course.exercise_interface import our_cases, our_projects
-from kvlab.course.mydb.checks import MODULES
-from kvlab.course.mydb.task import Task, task
-from kvlab.course.projects.project import MYDB, MYDB_STEPS
+from kvlab.course.mydb.checks import modules_of
+from kvlab.course.mydb.registry import MYDB, MYDB_STEPS
+from kvlab.course.mydb.step import MydbStep, mydb
+from kvlab.course.pieces.piece import LEVEL
 from kvlab.script.find_demos import chapters_folder
 
 GENERATED = "<!-- `make generated-reference` writes this file. -->"
@@ -33,9 +34,9 @@ def _table(*rows: tuple[str, ...]) -> str:
     return "\n".join(f"| {' | '.join(row)} |" for row in (head, ("---",) * len(head), *body))
 
 
-def _task_links(of: Task, here: Path) -> tuple[str, str, str]:
+def _task_links(of: MydbStep, here: Path) -> tuple[str, str, str]:
     """Return the links to a step's task, its checks and our solution."""
-    first, *more = (Path(inspect.getfile(module)) for module in MODULES[of.step])
+    first, *more = (Path(inspect.getfile(module)) for module in modules_of(of.number))
     return (
         _link("the task", of.path, here),
         _link("the checks", first.parent if more else first, here),
@@ -58,7 +59,7 @@ def _step_row(of: Chapter, step: Step) -> tuple[str, str, str]:
             return step, f"Attack {stage} in {level} of the game", f"`kvlab break {key} --play`"
         case Step.REPAIR:
             case = our_cases()[str(key)]
-            story = _link(case.title, case.checks.with_name("story.md"), here)
+            story = _link(case.title, case.path.with_name("story.md"), here)
             return step, f"Fix the bug in the case {story}", f"`kvlab watch {key}`"
         case _ if stop.has_tracks:
             return step, "Add the chapter's idea to your database", f"`kvlab watch {key}`"
@@ -77,14 +78,14 @@ def chapter_readme(of: Chapter) -> Iterator[str]:
         yield f"**To go further**, read {_link('the optional second half', further, here)} of the lesson."
     has_mydb = of.number <= len(MYDB)
     if has_mydb:
-        step = task(of.number)
+        step = mydb(of.number)
         letter, checks, solution = _task_links(step, here)
         file = f"mydb/{MYDB[of.number - 1]}/{step.piece}"
         yield f"**Your database** is `{file}` in your workspace. Here are {letter}, {checks} and {solution}."
     demo = _link("its notes", of.file("demo.md"), here)
     yield f"**In a lecture**, `kvlab demo {of.number}` shows the chapter on real servers. Here are {demo}."
     starter, tips = _link(of.piece, of.starter, here), _link("its tips", of.file("hints.md"), here)
-    checks = _link("its checks", of.checks, here)
+    checks = _link("its checks", of.checks_file, here)
     solution = _link("its solution", of.file("solution.py"), here)
     yield (
         f"**{'The optional piece' if has_mydb else 'The piece'}** is {starter}, a module of our database. "
@@ -101,7 +102,7 @@ def mydb_readme() -> Iterator[str]:
         "task and the tips of one step. Each `test_mydb_*.py` is the first test that you get with it."
     )
     rows = [
-        (task(number).title, f"`kvlab watch {name}`", ", ".join(_task_links(task(number), here)))
+        (mydb(number).title, f"`kvlab watch {name}`", ", ".join(_task_links(mydb(number), here)))
         for number, name in enumerate(MYDB_STEPS, start=1)
     ]
     yield _table(("step", "type", "read"), *rows)
@@ -114,11 +115,11 @@ def cases_readme() -> Iterator[str]:
     yield "Each case is a bug like one that a real system had. You make it happen, and then you repair it."
     rows = []
     for name, of in our_cases().items():
-        story = _link(of.title, of.checks.with_name("story.md"), here)
-        code = _link("the code", of.checks.with_name(of.piece), here)
-        files = f"{code}, {_link('the checks', of.checks, here)}"
+        story = _link(of.title, of.path.with_name("story.md"), here)
+        code = _link("the code", of.path.with_name(of.piece), here)
+        files = f"{code}, {_link('the checks', of.checks_file, here)}"
         commands = f"`kvlab break {name} --play`, then `kvlab watch {name}`"
-        rows.append((str(of.project.chapters[0]), story, commands, files))
+        rows.append((str(of.chapters[0]), story, commands, files))
     yield _table(("chapter", "case", "type", "read"), *rows)
 
 
@@ -130,7 +131,7 @@ def projects_readme() -> Iterator[str]:
     rows = []
     for name, of in our_projects().items():
         letter = _link(of.title, here.parents[1] / "docs" / "letters" / f"{name}.md", here)
-        rows.append((letter, f"`kvlab watch {name}`", _link(of.checks.name, of.checks, here)))
+        rows.append((letter, f"`kvlab watch {name}`", _link(of.path.name, of.checks_file, here)))
     yield _table(("project", "type", "read"), *rows)
     yield "`released/` lets kvlab recognize the files that earlier versions gave out, also those of `mydb`."
 

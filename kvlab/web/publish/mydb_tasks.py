@@ -9,36 +9,38 @@ from typing import Any
 
 from markdown_it import MarkdownIt
 
-from kvlab.course.exercise_interface import at_most, cap_rule
+from kvlab.course.design_exercise import DesignExercise, describe_cap
+from kvlab.course.exercise_interface import Milestone
 from kvlab.course.mydb.milestone_text import OPTIONAL
-from kvlab.course.mydb.task import Milestone, Task
 
 _html: Callable[[str], str] = MarkdownIt("commonmark", {"html": False}).enable("table").render
 _DIFF_TAGS = {"+": "ins", "-": "del"}
 
 
-def task_for_page(task: Task) -> dict[str, Any]:
+def task_for_page(task: DesignExercise) -> dict[str, Any]:
     """Return what mydb-exercise.js needs besides `about`. Each milestone has a square, and its own tips."""
     return {
-        "task": _html(f"{task.letter}\n\n{task.fine_print}\n\n{cap_rule(task)}"),
-        "rules": [milestone.rule for milestone in task.required],
+        "task": _html(f"{task.letter}\n\n{task.fine_print}\n\n{task.cap_paragraph()}"),
+        "rules": [milestone.rule for milestone in task.required_milestones],
         "milestones": [_milestone(task, milestone) for milestone in task.milestones],
         "hints": [],
     }
 
 
-def _milestone(task: Task, milestone: Milestone) -> dict[str, Any]:
+def _milestone(task: DesignExercise, milestone: Milestone) -> dict[str, Any]:
     number = task.milestones.index(milestone) + 1
     html = _html(f"**{milestone.rule}**") + _example(milestone.example) + _html(milestone.api)
     if milestone.check in task.idea:  # the site never counts the points
-        cap = f"Is it homework? Then without this milestone, you get {at_most(task.points)}."
+        cap = f"Is it homework? Then without this milestone, you get {describe_cap(task.points)}."
         html += f"<p><small>{cap}</small></p>"
     return {
         "name": milestone.name,
         "check": milestone.check,
-        "label": f"Milestone {number} of {len(task.required)}" if milestone.check else OPTIONAL,
+        "label": f"Milestone {number} of {len(task.required_milestones)}" if milestone.check else OPTIONAL,
         "html": html,
-        "tips": [{"title": tip.title, "html": _tip(tip.text)} for tip in task.tips(milestone.name)],
+        "tips": [
+            {"title": tip.title, "html": _tip(tip.text)} for tip in task.milestone_hints(milestone.name)
+        ],
     }
 
 

@@ -18,16 +18,17 @@ from kvlab.cli.options import OPTIONS
 from kvlab.config import NODES_MAX, SIMULATED_NODES_MAX, ClusterConfig
 from kvlab.core import raft_state_machine
 from kvlab.course import workspace_zip
+from kvlab.course.catalog import our_cases, our_projects
 from kvlab.course.chapters import chapters
-from kvlab.course.exercise_interface import our_cases, our_projects
-from kvlab.course.mydb.task import STEPS
-from kvlab.course.projects.project import GROWS, MYDB, STRETCHES
+from kvlab.course.engine.requirements import STRETCHES
+from kvlab.course.mydb.registry import GROWS, MYDB, SOLUTION_NAMES
+from kvlab.course.mydb.step import STEP_BUDGET
 from kvlab.debugger import recorded_run
 from kvlab.design import node_host, rpc, tasks
 from kvlab.design.contexts import validate
 from kvlab.design.disk import serialize
-from kvlab.design.examples import AFTER_CHAPTER, UNFINISHED
 from kvlab.design.examples import EXAMPLES as EXAMPLE_DESIGNS
+from kvlab.design.examples import UNFINISHED
 from kvlab.errors import listed
 from kvlab.explain import excerpt
 from kvlab.explain.analysis import call_choice
@@ -373,7 +374,7 @@ def code_limits() -> Iterator[str]:
         ),
         (
             "steps in a check of your database: calls, and turns of loops",
-            f"{STEPS:,}, or {STEPS // STRETCHES:,} without an `await`",
+            f"{STEP_BUDGET:,}, or {STEP_BUDGET // STRETCHES:,} without an `await`",
             "the check fails",
         ),
         ("messages plus tasks, per node and second (simulator)", f"{tasks.BUSY_MAX:,}", stops),
@@ -525,7 +526,7 @@ def chapters_script() -> Iterator[str]:
 
 
 def letter(name: str) -> Iterator[str]:
-    yield our_projects()[name].letter.strip()
+    yield our_projects()[name].task_markdown().strip()
     yield (
         f"**[Write it in your browser](../exercises.md?chapter={name})**, or type `kvlab watch {name}` in "
         "[your workspace](../workspace.md#your-workspace). [All projects](../projects.md)."
@@ -537,8 +538,8 @@ def story(name: str) -> Iterator[str]:
     repair = "**[Repair it in your browser][exercise]**"
     yield "---\nhide: [navigation, toc]\n---"
     of = our_cases()[name]
-    yield of.letter_with(play, repair).strip()
-    chapter = chapters()[of.project.chapters[0]]
+    yield of.task_markdown(play=play, repair=repair).strip()
+    chapter = chapters()[of.chapters[0]]
     yield "We could read this story's source only in excerpts. The link at the top leads to all of it."
     yield f"[Back to chapter {chapter.number}](../../{chapter.folder.name}/lesson.md#repair-it)"
     yield "## Go further"
@@ -558,7 +559,7 @@ PAGES: dict[str, Callable[[], Iterator[str]]] = {
     "live/chapters.js": chapters_script,
     "live/stops.js": path_script,
     "theme/partials/lessons.html": lessons_template,
-    **{f"designs/{name}.py": partial(step_file, number) for number, name in enumerate(AFTER_CHAPTER)},
+    **{f"designs/{name}.py": partial(step_file, number) for number, name in enumerate(SOLUTION_NAMES)},
     **{f"letters/{name}.md": partial(letter, name) for name in our_projects()},
     **{f"chapters/cases/{name}/story.md": partial(story, name) for name in our_cases()},
     **{f"chapters/{path.parent.name}/demo.md": partial(demo_page, stage) for stage, path in demos().items()},

@@ -4,8 +4,8 @@ import gc
 
 import pytest
 
+from kvlab.course.catalog import find_exercise
 from kvlab.course.engine.run_checks import run_checks
-from kvlab.course.exercise_interface import exercise
 from kvlab.debugger.recorded_run import FOR_THE_DEBUGGER, Result, run_of_scenario
 from kvlab.explain.analysis.anomalies import loop_over_a_set
 from kvlab.explain.analysis.side_effects import SideEffects
@@ -55,7 +55,7 @@ def lines_of(found):
 @pytest.mark.long
 def test_a_crash_at_the_very_end_of_a_wait_happens_again_in_the_saved_run(design):
     file = design(PINGS_THE_DEAD)
-    (check,) = run_checks(exercise("mydb-9").project, file, only=["repairs_a_missing_cart"])
+    (check,) = run_checks(find_exercise("mydb-9"), file, only=["repairs_a_missing_cart"])
     assert 'await self.call("n2", self.get, "k")' in lines_of(check.failure.counterexample)
     assert (
         run_of_scenario(parse(check.failure.scenario), file, effort=FOR_THE_DEBUGGER).result is Result.FAILS

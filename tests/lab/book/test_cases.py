@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from kvlab.course import workspace
-from kvlab.course.exercise_interface import our_cases
+from kvlab.course.catalog import our_cases
 from kvlab.course.progress import user_state
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.game.compose import CODE

@@ -7,7 +7,7 @@ from click.testing import CliRunner
 
 from kvlab.cli import main
 from kvlab.course.curriculum import LESSONS, OWN_DESIGN
-from kvlab.course.exercise_interface import mydb
+from kvlab.course.mydb.step import mydb
 from kvlab.lab.book import markdown
 from kvlab.lab.book.blocks import folds_with, words_in
 from kvlab.lab.book.layout import lay_out
@@ -84,7 +84,7 @@ def test_attack_counts_its_bad_days_and_stop_gives_their_card(tmp_path, monkeypa
     (tmp_path / "kvlab.txt").touch()
     file = tmp_path / mydb(9).place / mydb(9).piece
     file.parent.mkdir(parents=True)
-    file.write_bytes(mydb(9).project.solution_file.read_bytes())
+    file.write_bytes(mydb(9).solution_file.read_bytes())
 
     async def attack(pilot, app):
         await shows(pilot, app, "+  The finale")

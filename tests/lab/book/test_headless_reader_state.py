@@ -18,14 +18,23 @@ import pytest
 from msgspec.structs import replace
 
 from kvlab.course import workspace
+from kvlab.course.catalog import find_exercise
 from kvlab.course.chapters import chapter
 from kvlab.course.curriculum import Step, Stop
-from kvlab.course.exercise_interface import exercise
 from kvlab.course.progress import user_state
 from kvlab.course.projects.metrics import Figures
 from kvlab.course.runner.child_process import PieceGone
-from kvlab.course.runner.project_checker import Grading
-from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, CheckStatus, Failure, PieceVerdict
+from kvlab.course.runner.job import CheckOptions
+from kvlab.course.runner.project_checker import DesignChecker
+from kvlab.course.verdict import (
+    CallLogKind,
+    Check,
+    CheckOutcome,
+    CheckStatus,
+    Failure,
+    PieceVerdict,
+    ProjectVerdict,
+)
 from kvlab.errors import UserError
 from kvlab.explain.counterexample import Counterexample
 from kvlab.explain.violation import Crash
@@ -429,15 +438,15 @@ MEASURED = dict.fromkeys(Figures.__struct_fields__, 50.0)
 @pytest.fixture
 def designer(reader: Reader) -> Reader:
     """A reader who has begun the project "too-big"."""
-    project = reader.context.project = exercise("too-big")
+    project = reader.context.project = find_exercise("too-big")
     reader.piece = reader.mine.chapter_folder(project) / project.piece
     reader.piece.parent.mkdir(parents=True)
     reader.piece.write_text(ALONE)
     return reader
 
 
-def design(*checks: Check, **more: Any) -> PieceVerdict:
-    return PieceVerdict("too-big", "Too big", "too_big.py", 1, checks, **more)
+def design(*checks: Check, **more: Any) -> ProjectVerdict:
+    return ProjectVerdict("too-big", "Too big", "too_big.py", 1, checks, **more)
 
 
 @pytest.mark.long
@@ -469,12 +478,12 @@ def test_a_project_offers_what_fits_the_verdict(
 def test_all_checks_of_a_project_run_once_and_say_how_far_they_are(designer: Reader) -> None:
     seen = threading.Event()
 
-    def slowly(*_: object, whole: bool, report: Callable[[CheckStatus], None], **__: object) -> PieceVerdict:
+    def slowly(_exercise, _piece, options, report, **_):
         report(
             CheckStatus(outcomes=(CheckOutcome.PASSED,), total=9, rule="B is the rule.", runs=8, runs_done=3)
         )
         seen.wait(LIMIT_S)
-        return design(PASSES if whole else TO_DO)
+        return design(PASSES if options.run_all else TO_DO)
 
     async def check_all() -> None:
         designer.grader.side_effect = slowly
@@ -496,7 +505,9 @@ def test_all_checks_of_a_project_run_once_and_say_how_far_they_are(designer: Rea
 @pytest.mark.long
 def test_failure_shows_before_its_lines_and_w_waits_for_them(designer: Reader) -> None:
     statuses, seen = [], threading.Event()
-    final = Grading(exercise("too-big"), designer.piece, whole=False, on_status=statuses.append).verdict()
+    final = DesignChecker(
+        find_exercise("too-big"), designer.piece, CheckOptions(run_all=False), on_status=statuses.append
+    ).verdict()
 
     def slowly(*_: object, report: Callable[[CheckStatus], None], **__: object) -> PieceVerdict:
         report(statuses[-1])
@@ -524,9 +535,7 @@ def test_r_runs_a_design_on_the_nodes_of_its_project(designer: Reader, begun: bo
     async def run() -> None:
         designer.presses("r")
         await designer.waits()
-        assert designer.controls.driver.config.nodes == (
-            designer.context.project.project.nodes if begun else 1
-        )
+        assert designer.controls.driver.config.nodes == (designer.context.project.nodes if begun else 1)
         assert ("nothing to run yet" in designer.context.notice) != begun
 
     if not begun:
@@ -546,7 +555,9 @@ def test_w_opens_a_projects_failure_on_the_board(designer: Reader) -> None:
         assert isinstance(screen, GameScreen)
         assert not designer.context.notice
 
-    designer.gets(Grading(exercise("too-big"), designer.piece, whole=False).verdict(), watch)
+    designer.gets(
+        DesignChecker(find_exercise("too-big"), designer.piece, CheckOptions(run_all=False)).verdict(), watch
+    )
 
 
 @pytest.mark.long

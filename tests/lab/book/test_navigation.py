@@ -8,9 +8,9 @@ from random import Random
 import pytest
 
 from kvlab.course import workspace
+from kvlab.course.catalog import find_exercise
 from kvlab.course.chapters import chapter, chapters
 from kvlab.course.curriculum import FINALE, STEPS, Step, Stop, Track, path, steps_of, way
-from kvlab.course.exercise_interface import exercise, solution_file
 from kvlab.course.progress import user_state
 from kvlab.lab.book import markdown, navigation_buttons
 from kvlab.lab.book.blocks import StepHere
@@ -106,7 +106,7 @@ class Student:
         elif "▶ Attack my database" in screen:
             await self.pilot.press("end")  # the attack takes a minute
         elif "▶ Edit " in screen:
-            of = exercise(context.here().key_on(context.reader.track))
+            of = find_exercise(context.here().key_on(context.reader.track))
             context.workspace.piece(of).write_text(solution_of(of))
             await until(
                 self.pilot, self.app, lambda: "It works!" in text(self.app), "the checks", limit_s=120
@@ -126,7 +126,7 @@ class Student:
 
 
 def solution_of(of):
-    if file := solution_file(of):
+    if file := of.solution_file:
         return file.read_text()
     return repaired(of.key, next(iter(RIGHT[of.key].values())))
 

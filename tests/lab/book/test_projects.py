@@ -3,7 +3,7 @@
 import pytest
 
 from kvlab.course import workspace
-from kvlab.course.exercise_interface import exercise
+from kvlab.course.catalog import find_exercise
 from kvlab.course.progress import user_state
 from kvlab.lab.game.screen import GameScreen
 from tests.lab.pilot import lab, shows, sim
@@ -15,7 +15,7 @@ def test_list_opens_the_letter_and_one_key_plays_the_failure(tmp_path, monkeypat
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
     mine = workspace.begin(tmp_path / "kv")
     monkeypatch.chdir(mine.folder)
-    mine.piece(exercise("too-big")).write_text(ALONE)
+    mine.piece(find_exercise("too-big")).write_text(ALONE)
 
     async def read(pilot, app):
         await pilot.press("up", "up")

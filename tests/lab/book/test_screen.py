@@ -14,10 +14,11 @@ from textual import events as ui
 from textual.pilot import Pilot
 
 from kvlab.course import workspace
+from kvlab.course.catalog import find_exercise
 from kvlab.course.chapters import chapter
 from kvlab.course.curriculum import OWN_DESIGN, Track
-from kvlab.course.exercise_interface import exercise, mydb
 from kvlab.course.mydb.solutions import solution_text
+from kvlab.course.mydb.step import mydb
 from kvlab.course.progress import checkpoints, user_state
 from kvlab.lab.app import LabApp
 from kvlab.lab.book.base_page import BookPage
@@ -263,7 +264,7 @@ def test_a_project_has_its_own_pages_and_leaves_your_place_in_the_chapter_alone(
         await shows(pilot, app, "contents")
         app.book.press("end")
         place = app.book.context.page.viewport.block
-        app.book.open_project(project := exercise("too-big"))
+        app.book.open_project(project := find_exercise("too-big"))
         assert bars(app)[0] == f"{project.title} letter code cluster"
         app.book.press("end")
         app.book.press("enter")
@@ -533,7 +534,7 @@ def test_a_solved_break_it_says_that_you_won(tmp_path: Path, monkeypatch: pytest
 @pytest.mark.processes
 def test_from_no_folder_to_the_last_green_check(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     editor = tmp_path / "editor.py"
-    editor.write_text(f"import shutil, sys; shutil.copy({str(mydb(1).project.solution_file)!r}, sys.argv[1])")
+    editor.write_text(f"import shutil, sys; shutil.copy({str(mydb(1).solution_file)!r}, sys.argv[1])")
     monkeypatch.setenv("VISUAL", f"{sys.executable} {editor}")
     monkeypatch.setattr(LabApp, "suspend", lambda _: nullcontext())  # a test has no terminal to give away
 
@@ -570,7 +571,7 @@ def test_save_of_your_database_leads_to_its_failure_its_tips_and_a_fresh_start(t
         await shows(pilot, app, "Watch the bad day", "mydb_1.1.bak")
 
     book(build, 1, "exercise")
-    assert mine.hints_seen(of.key, of.project.milestones[0]) == 1
+    assert mine.hints_seen(of.key, of.milestones[0]) == 1
 
 
 @pytest.mark.processes
@@ -593,7 +594,7 @@ def test_page_shows_one_milestone_at_a_time_and_says_when_one_breaks(tmp_path, m
         await shows(
             pilot,
             app,
-            f"Milestone: {of.project.milestones[1].rule[:20]}",
+            f"Milestone: {of.milestones[1].rule[:20]}",
             "Checked: milestone 2 of 9 fails",
         )
         mine.piece(of).write_text(solution_text(1, 2))
@@ -614,7 +615,7 @@ def test_first_save_never_shows_the_verdict_of_the_starter(tmp_path, monkeypatch
     async def build(pilot, app):
         await until(pilot, app, lambda: bool(checked), "the check of the starter")
         monkeypatch.setattr(MydbPage, "poll", lambda page: None)  # the page is drawn before it looks again
-        mine.piece(mydb(1)).write_text(mydb(1).project.solution_file.read_text())
+        mine.piece(mydb(1)).write_text(mydb(1).solution_file.read_text())
         await pilot.resize_terminal(81, 24)
         await shows(pilot, app, "○ ○ ○ ○ ○ ○ ○ ○ ○", "Checking ...")
 
@@ -624,7 +625,7 @@ def test_first_save_never_shows_the_verdict_of_the_starter(tmp_path, monkeypatch
 @pytest.mark.processes
 def test_debugger_in_the_book_shows_each_save_and_enter_leads_back(tmp_path, monkeypatch):
     monkeypatch.chdir((mine := workspace.begin(tmp_path / "kv")).folder)
-    right = mydb(1).project.solution_file.read_text()
+    right = mydb(1).solution_file.read_text()
 
     async def build(pilot, app):
         await shows(pilot, app, "Watch the bad day")

@@ -4,7 +4,7 @@ from contextlib import closing
 from functools import cache
 from random import Random
 
-from kvlab.course.exercise_interface import exercise
+from kvlab.course.catalog import find_exercise
 from kvlab.game.controller import GameController
 from kvlab.game.level import level_of
 from kvlab.lab.game.draw_context import OFFER_KEYS
@@ -16,7 +16,7 @@ from kvlab.lab.progress.reader_progress import NOT_KEPT
 def solution(number, second=False):
     """Return the id and the key of each choice that wins this level, with the menus on the way."""
     steps = []
-    with closing(GameController(level_of(exercise(number), second=second))) as play:
+    with closing(GameController(level_of(find_exercise(number), second=second))) as play:
         for line in play.level.solution:
             move = play.game.find(line)
             for wanted in (f"menu {move.kind}", move.line):
@@ -32,7 +32,7 @@ def digits(number, second=False):
 
 def opened(number, second=False):
     """Return the level. NOT_KEPT is the longest thing to say about a win."""
-    return closing(Levels(exercise(number), lambda *_: NOT_KEPT, second=second))
+    return closing(Levels(find_exercise(number), lambda *_: NOT_KEPT, second=second))
 
 
 @cache

@@ -9,8 +9,9 @@ from unittest.mock import Mock
 
 import pytest
 
-from kvlab.course.exercise_interface import exercise
+from kvlab.course.catalog import find_exercise
 from kvlab.course.runner.child_process import check_piece
+from kvlab.course.runner.job import CheckOptions
 from kvlab.errors import UserError
 from kvlab.game.own_code.check_playback import CheckController
 from kvlab.game.own_code.debugger_controller import Command
@@ -212,8 +213,8 @@ def test_follower_waits_for_the_pages_verdict_and_says_when_its_check_goes_wrong
 
 @pytest.mark.processes
 def test_each_save_is_checked_and_its_run_replaces_the_old_one(tmp_path):
-    of, file = exercise("mydb-1"), edited(1, {"pop(0)": "pop(1)"}, tmp_path)
-    verdict = check_piece(of, file, whole=False)
+    of, file = find_exercise("mydb-1"), edited(1, {"pop(0)": "pop(1)"}, tmp_path)
+    verdict = check_piece(of, file, CheckOptions(run_all=False))
     play = CheckController(of, file.read_text(), verdict.first)
     checker = PieceChecker(of, None, verdict, ())
     with closing(checker.recheck(lambda check: play.load(file.read_text(), check))) as recheck:

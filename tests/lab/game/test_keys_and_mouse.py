@@ -11,8 +11,8 @@ from msgspec.structs import replace
 from textual.events import MouseDown, MouseUp
 
 from kvlab.course import workspace
+from kvlab.course.catalog import find_exercise
 from kvlab.course.curriculum import Step, Stop
-from kvlab.course.exercise_interface import exercise
 from kvlab.course.progress import user_state
 from kvlab.lab.book.links import BeginStep, OpenPage, PlayLevel, UseFolder
 from kvlab.lab.drawing.theme import Theme
@@ -65,7 +65,7 @@ def test_move_is_stored_soon_after_its_picture_and_also_if_you_quit_before_that(
     if not quits:
         user_state.folder().mkdir(parents=True, exist_ok=True)
         (user_state.folder() / "games").touch()
-    with closing(Levels(exercise(1), lambda *_: "", checkpoints=kept)) as levels:
+    with closing(Levels(find_exercise(1), lambda *_: "", checkpoints=kept)) as levels:
         asyncio.run(run(GameApp(levels, Theme())))
     assert kept.has("1") is quits
 

@@ -7,7 +7,7 @@ from click.testing import CliRunner
 
 from kvlab.cli import main
 from kvlab.course import workspace
-from kvlab.course.exercise_interface import exercise
+from kvlab.course.catalog import find_exercise
 from kvlab.course.progress import user_state
 from kvlab.lab.game.checkpoints import Checkpoints
 from kvlab.lab.game.level_navigation import FIRST_LEVEL, RESUMED, RESUMED_DEFENSE, SECOND_LEVEL, Levels
@@ -22,7 +22,7 @@ def window(tmp_path, monkeypatch):
     with ExitStack() as stack:
 
         def open_window(key=1, mine=None, moves=0):
-            you, of = Reader(mine), exercise(key)
+            you, of = Reader(mine), find_exercise(key)
             kept, yours = Checkpoints(lambda: mine), OwnFiles.of_case(of, mine)
             levels = Levels(of, you.save_win, lambda: you.noted, yours=yours, checkpoints=kept)
             after(levels, *(offer for offer, _ in solution(key)[:moves]))
@@ -94,7 +94,7 @@ def test_each_level_of_a_chapter_leads_back_to_the_other_half_played_one(window)
 
 @pytest.mark.long
 def test_a_win_is_saved_again_only_if_that_has_failed(window, mine):
-    file = mine.chapter_folder(exercise(1)) / "break.scenario"
+    file = mine.chapter_folder(find_exercise(1)) / "break.scenario"
     file.unlink()
     file.mkdir()
     win(window(1, mine))

@@ -10,7 +10,7 @@ import pytest
 from msgspec.structs import replace
 
 from kvlab import stages
-from kvlab.course.exercise_interface import our_cases
+from kvlab.course.catalog import our_cases
 from kvlab.design.examples import DAYS, day_text, example
 from kvlab.facts.stale_replicas import all_keys
 from kvlab.lab.book.book import TEXT_MIN

@@ -10,11 +10,10 @@ from click.testing import CliRunner
 
 from kvlab.cli import main
 from kvlab.course import workspace
-from kvlab.course.exercise_interface import mydb
 from kvlab.course.mydb.mutation.question import FileQuestions, Wanted
 from kvlab.course.mydb.mutation.search import questions_about
 from kvlab.course.mydb.solutions import solution_text
-from kvlab.course.mydb.task import task
+from kvlab.course.mydb.step import mydb
 from kvlab.course.runner.child_process import GraderOutput
 from kvlab.course.runner.question_process import search_in_a_process
 from kvlab.course.verdict import Ending
@@ -42,7 +41,7 @@ def mine(tmp_path, monkeypatch):
 
 @pytest.fixture(scope="module")
 def asked():
-    return questions_about(task(1), OURS, Wanted(seed="1"))
+    return questions_about(mydb(1), OURS, Wanted(seed="1"))
 
 
 def numbers(questions):

@@ -12,7 +12,7 @@ from kvlab.course.mydb.mutation.runs import Runs
 from kvlab.course.mydb.mutation.search import questions_about
 from kvlab.course.mydb.mutation.situations import SITUATIONS
 from kvlab.course.mydb.solutions import solution_text
-from kvlab.course.mydb.task import task
+from kvlab.course.mydb.step import mydb
 from kvlab.debugger.recorded_run import FOR_THE_BROWSER, Result, run_of_scenario
 from kvlab.debugger.source_file import saved_as
 from kvlab.script.parse import parse
@@ -22,7 +22,7 @@ NAMED = {one.steps.__name__: one for one in SITUATIONS}
 
 
 def about(chapter, text=None, seed="1", **wanted):
-    return questions_about(task(chapter), text or solution_text(chapter), Wanted(seed=seed, **wanted))
+    return questions_about(mydb(chapter), text or solution_text(chapter), Wanted(seed=seed, **wanted))
 
 
 def mutant_of(text, old, new):
@@ -37,17 +37,17 @@ def only_these(monkeypatch, text, *changes):
 
 
 def result_of(chapter, text, scenario):
-    with saved_as(task(chapter).piece, text) as file:
+    with saved_as(mydb(chapter).piece, text) as file:
         return run_of_scenario(parse(scenario), file, effort=FOR_THE_BROWSER).result
 
 
 @pytest.mark.long
 @pytest.mark.parametrize("chapter", range(1, 10))
 def test_our_file_has_the_usual_answer_in_its_situations_and_in_the_basic_ones(chapter, tmp_path):
-    runs = Runs(task(chapter), solution_text(chapter), tmp_path)
+    runs = Runs(mydb(chapter), solution_text(chapter), tmp_path)
     own = [one for one in SITUATIONS if one.chapter == chapter]
     assert len(own) >= 3
-    assert {one.milestone for one in own} <= {one.name for one in task(chapter).required}
+    assert {one.milestone for one in own} <= {one.name for one in mydb(chapter).required_milestones}
     for one in (*own, *(one for one in SITUATIONS if one.is_basic and one.chapter < chapter)):
         assert runs.answer(None, one) == one.usual, one.steps.__name__
     for one in own:
@@ -78,7 +78,7 @@ STORIES = {
 @pytest.mark.parametrize("name", STORIES)
 def test_story_is_told_in_these_words_and_its_scenario_passes(name, tmp_path):
     chapter = NAMED[name].chapter
-    played = Runs(task(chapter), solution_text(chapter), tmp_path).played(None, NAMED[name])
+    played = Runs(mydb(chapter), solution_text(chapter), tmp_path).played(None, NAMED[name])
     ending = played.ending
     assert " ".join([*played.sentences, ending.question, " | ".join(ending.choices)]) == STORIES[name]
     assert result_of(chapter, solution_text(chapter), played.scenario) is Result.PASSES
@@ -87,7 +87,7 @@ def test_story_is_told_in_these_words_and_its_scenario_passes(name, tmp_path):
 @pytest.mark.long
 def test_write_during_a_handoff_is_lost_if_it_is_not_owed_again(tmp_path):
     text = solution_text(8)
-    runs = Runs(task(8), text, tmp_path)
+    runs = Runs(mydb(8), text, tmp_path)
     runs.limit = 10
     mutant = mutant_of(text, "self.hints[key] = set(replicas)", "self.hints.setdefault(key, set(replicas))")
     assert runs.answer(mutant, NAMED["a_write_during_a_handoff"]) == "milk"
@@ -155,7 +155,7 @@ def test_no_question_has_a_mutant_that(change, monkeypatch):
 @pytest.mark.long
 def test_variations_force_each_order_of_two_answers_also_after_a_cut(tmp_path):
     text = solution_text(5)
-    runs, first = Runs(task(5), text, tmp_path), "newest = next(iter(answers.values()))"
+    runs, first = Runs(mydb(5), text, tmp_path), "newest = next(iter(answers.values()))"
     runs.limit = 10
     mutant = mutant_of(text, "newest = max(answers.values())", first)
     assert "heal\nslow" in runs.played(mutant, NAMED["a_repair"], 1).scenario
@@ -184,7 +184,7 @@ def test_mutant_is_not_asked_if_the_file_hides_its_crash(monkeypatch):
 def test_listing_has_a_function_that_only_the_mutant_reaches(monkeypatch):
     text = solution_text(7)
     only_these(monkeypatch, text, ("if self.alive(node)]", "if True]"))
-    others = tuple(one.name for one in task(7).milestones if one.name != "refuses_a_write")
+    others = tuple(one.name for one in mydb(7).milestones if one.name != "refuses_a_write")
     found = about(7, failed=others)
     assert [one.usual for one in found.questions] == ["failed"]
     assert mutant_of(text, "async def ask(", "").line in found.listing
@@ -228,7 +228,7 @@ def test_bug_in_the_account_costs_only_the_account(monkeypatch):
 
 @pytest.mark.long
 def test_hint_in_another_table_is_not_looked_for_in_the_store(tmp_path):
-    runs = Runs(task(8), solution_text(7), tmp_path)  # there, no stand-in has a copy
+    runs = Runs(mydb(8), solution_text(7), tmp_path)  # there, no stand-in has a copy
     assert runs.played(None, NAMED["after_all_handoffs"]) is None
 
 
@@ -253,7 +253,7 @@ def test_answers_also_hold_in_variations_that_the_search_has_not_tried(seed, mon
     found = about(chapter, seed=str(seed))
     assert len(found.questions) == 3
     monkeypatch.setattr(runs_module, "IDLE_MS", [1 + (seed + 431 * step) % 3000 for step in range(tried + 5)])
-    runs = Runs(task(chapter), solution_text(chapter), tmp_path)
+    runs = Runs(mydb(chapter), solution_text(chapter), tmp_path)
     runs.limit = 1000
     for one in found.questions:
         own = [each for each in SITUATIONS if each.chapter == chapter and each.usual == one.usual]

@@ -3,7 +3,8 @@
 import msgspec
 import pytest
 
-from kvlab.design.examples import AFTER_CHAPTER, example
+from kvlab.course.mydb.registry import SOLUTION_NAMES
+from kvlab.design.examples import example
 from kvlab.usercode import loop_guard
 from kvlab.web import figures
 from kvlab.web.cluster.design_figure import DesignFigure
@@ -19,7 +20,7 @@ MILK, WAIT = put("milk", key=CART), {"do": "wait"}
 
 
 def start(chapter, *done, edit=("", ""), file=None):
-    text = example(AFTER_CHAPTER[chapter]).read_text(encoding="utf-8")
+    text = example(SOLUTION_NAMES[chapter]).read_text(encoding="utf-8")
     assert edit[0] in text
     return ask(
         "start", file=file or f"mydb_{chapter}.py", text=text.replace(*edit), actions=done, chapter=None
@@ -127,7 +128,7 @@ def test_cut_cable_stays_cut_until_you_fix_it():
 
 
 def test_shop_has_pictures_while_the_news_spreads_and_at_the_end_of_each_scene(tmp_path):
-    (file := tmp_path / "mydb_9.py").write_bytes(example(AFTER_CHAPTER[9]).read_bytes())
+    (file := tmp_path / "mydb_9.py").write_bytes(example(SOLUTION_NAMES[9]).read_bytes())
     shop = DesignFigure(SHOP, file)
     *frames, last = shop.act({"do": "kill", "node": "n2"})["scenes"][0]["frames"]
     tables = [rows(picture(frame, "gossip")) for frame in frames if "pictures" in frame]
@@ -145,7 +146,7 @@ def test_shop_has_pictures_while_the_news_spreads_and_at_the_end_of_each_scene(t
 def test_shop_reports_a_method_that_loops_for_other_keys(tmp_path, monkeypatch):
     monkeypatch.setattr(loop_guard, "TICKS_MAX", 1)
     loops = f"{MARKED}        while key != {CART!r} and self.me == 'n1': pass\n"
-    text = example(AFTER_CHAPTER[4]).read_text(encoding="utf-8")
+    text = example(SOLUTION_NAMES[4]).read_text(encoding="utf-8")
     (file := tmp_path / "mydb_9.py").write_text(text.replace(MARKED, loops), encoding="utf-8")
     assert "never returns" in DesignFigure(SHOP, file).fault.error
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from kvlab.course.mydb.task import task
+from kvlab.course.mydb.step import mydb
 from kvlab.design.examples import example
 from kvlab.web.debugger import live_run
 from tests.web.debugger.runs import Run, act, ask, cells, copies, edited, fates, get, on, put
@@ -138,7 +138,7 @@ def test_each_print_is_shown_once_and_a_warning_is_a_note():
     [
         (example("dictionary").read_text(encoding="utf-8"), None, 3),
         (example("chapter_4").read_text(encoding="utf-8"), None, 5),
-        (task(1).solution_file.read_text(encoding="utf-8"), "mydb-1", 1),
+        (mydb(1).solution_file.read_text(encoding="utf-8"), "mydb-1", 1),
     ],
     ids=["plain", "names its replicas", "a chapter"],
 )
@@ -148,7 +148,7 @@ def test_cluster_fits_the_design_or_the_exercise(text, chapter, servers):
 
 @pytest.mark.long
 def test_each_customer_has_their_own_context():
-    text = task(6).solution_file.read_text(encoding="utf-8")
+    text = mydb(6).solution_file.read_text(encoding="utf-8")
     done = put("milk"), put("eggs", "n3", client="Ben"), put("bread"), get("n1")
     frame = start(*done, text=text, chapter="mydb-6")["run"]["frame"]
     assert {*"\n".join(copies(frame).values()).split("\n")} == {"eggs", "bread", "no copy"}
@@ -164,7 +164,7 @@ def test_server_shows_its_label_and_a_new_one_is_an_event():
 
 @pytest.mark.long
 def test_repair_in_the_background_is_drawn_and_the_slider_stands_behind_it():
-    text, wait = task(8).solution_file.read_text(encoding="utf-8"), {"do": "wait"}
+    text, wait = mydb(8).solution_file.read_text(encoding="utf-8"), {"do": "wait"}
     done = on("n2", "kill"), wait, put("milk", key="cart:42"), on("n2", "restart"), wait
     run = Run(start(*done, text=text, chapter="mydb-8")["run"], text)
     after_the_restart = run.rows[run.rows.index(run.row("n2 restarts")) :]

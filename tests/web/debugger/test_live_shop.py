@@ -2,13 +2,13 @@
 
 import pytest
 
-from kvlab.course.mydb.task import task
+from kvlab.course.mydb.step import mydb
 from kvlab.design.examples import example
 from kvlab.web.debugger import live_run
 from tests.web.debugger.runs import act, ask, edited, get, on, put
 
 DYNAMO = example("dynamo").read_text(encoding="utf-8")
-RING = task(4).solution_file.read_text(encoding="utf-8")
+RING = mydb(4).solution_file.read_text(encoding="utf-8")
 ADD, DELETE = {"do": "add"}, {"do": "delete", "node": "n1", "key": "cart"}
 STALE = put("milk"), on("n2", "cut"), put("eggs"), get("n2")
 MISSES = "Ben read 'milk' from cart at n2. That misses Ann's 'eggs', which got an ok."
@@ -106,7 +106,7 @@ def test_value_that_no_customer_wrote_is_not_checked():
 
 
 def test_empty_disk_loses_a_write_and_the_chapter_allows_that():
-    text = task(1).solution_file.read_text(encoding="utf-8")
+    text = mydb(1).solution_file.read_text(encoding="utf-8")
     found = start(put("milk"), on("n1", "wipe"), get("n1"), text=text, chapter="mydb-1")
     assert (stored(found), screen(found, "Ben")) == ({"n1": []}, ("", "✗ lost write"))
     assert found["run"]["headline"].endswith("Your file makes no promise after a server lost its data.")
@@ -146,7 +146,7 @@ def test_servers_join_up_to_a_limit_and_leave_with_their_cut_cables(monkeypatch)
 
 @pytest.mark.long
 def test_server_with_the_only_copy_stays():
-    text = task(3).solution_file.read_text(encoding="utf-8")
+    text = mydb(3).solution_file.read_text(encoding="utf-8")
     (owner,) = (name for name, has in stored(start(put("milk"), text=text)).items() if has)
     found = act(on(owner, "retire"))
     assert found["run"]["headline"].startswith(f"That didn't work: {owner} is the only running server")

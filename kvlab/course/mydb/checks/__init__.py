@@ -1,82 +1,52 @@
-"""What each milestone does: a function with its name, in the file of its chapter."""
+"""What each milestone does: a function with its name, in a module that its step names in registry.py."""
 
 from __future__ import annotations
 
 from functools import partial
+from importlib import import_module
+from types import ModuleType
 
 from msgspec.structs import replace
 
 from kvlab.course.engine.fuzz_checks import fuzz, seeds_of, with_promises
 from kvlab.course.engine.harness import CheckFailed
+from kvlab.course.engine.requirements import CheckSpec
 from kvlab.course.engine.step_budget import METER
-from kvlab.course.mydb.checks import (
-    cap,
-    clocks,
-    dots,
-    gossip,
-    handoff,
-    hashmap,
-    merkle,
-    quorum,
-    repair_traffic,
-    replication,
-    ring,
-    sloppy,
-    tree_search,
-)
-from kvlab.course.mydb.checks.lifecycle import deletes, disk_replacement, membership
-from kvlab.course.mydb.harness import CheckFunction, Harness
-from kvlab.course.mydb.task import EARLIER, Milestone
-from kvlab.course.projects.project import CheckKind, CheckSpec
-
-MODULES = {
-    1: [hashmap],
-    2: [cap],
-    3: [ring],
-    4: [replication],
-    5: [quorum],
-    6: [clocks, dots],
-    7: [gossip],
-    8: [sloppy, handoff],
-    9: [merkle, repair_traffic, tree_search],
-    10: [disk_replacement, membership, deletes],
-}
-"""Where the functions of each step are."""
+from kvlab.course.exercise_interface import Milestone
+from kvlab.course.mydb.checks import cap, clocks
+from kvlab.course.mydb.harness import Harness
+from kvlab.course.mydb.registry import STEPS
 
 
-def run_milestone(harness: Harness, milestone: Milestone, index: int) -> None:
-    """Run the milestone's part with this index. Raises CheckFailed."""
-    check = harness.task.check_of(milestone)
-    if check.trial is CheckKind.RANDOM:
-        _fuzz(harness, check, index)
-    elif milestone.name == EARLIER:
-        _run_earlier(harness, *harness.task.earlier[index])
-    else:
-        _function(harness.task.step, milestone.name)(harness)
+def modules_of(step: int) -> list[ModuleType]:
+    """Import and return the modules that have the milestones of the step with this number."""
+    return [import_module(f"{__name__}.{name}") for name in STEPS[step - 1].check_modules]
 
 
-def _function(step: int, name: str) -> CheckFunction:
-    functions: list[CheckFunction] = [getattr(one, name) for one in MODULES[step] if hasattr(one, name)]
+def run_milestone(harness: Harness, step: int, name: str) -> None:
+    """Run the function of the milestone with this name, in the step with this number. Raises CheckFailed."""
+    functions = [getattr(module, name) for module in modules_of(step) if hasattr(module, name)]
     if not functions:
-        files = " or ".join(f"{one.__name__.replace('.', '/')}.py" for one in MODULES[step])
+        files = " or ".join(f"{module.__name__.replace('.', '/')}.py" for module in modules_of(step))
         raise LookupError(f"the milestone {name} has no function. Write one with that name in {files}")
-    return functions[0]
+    functions[0](harness)
 
 
-def _run_earlier(harness: Harness, chapter: int, milestone: Milestone) -> None:
+def repeat_milestone(harness: Harness, step: int, milestone: Milestone) -> None:
+    """Run a milestone of an earlier step. Raises CheckFailed, which says where the milestone is from."""
     try:
-        _function(chapter, milestone.name)(harness)
+        run_milestone(harness, step, milestone.name)
     except CheckFailed as failure:
-        failure.earlier_check = chapter, milestone.rule
+        failure.earlier_check = step, milestone.rule
         raise
     harness.measurement = None  # only one that fails is news
 
 
-def _fuzz(harness: Harness, check: CheckSpec, index: int) -> None:
-    task = harness.task
-    if task.has_siblings:
+def run_fuzzer(harness: Harness, check: CheckSpec, index: int) -> None:
+    """Fuzz the step's promises under this check's faults, with its seed at `index`. Raises CheckFailed."""
+    if harness.requirements.has_siblings:
         clocks.require_contexts(harness)
-    promises = task.promises or (cap.chosen_promise(harness),)
+    promises = harness.requirements.promises or (cap.chosen_promise(harness),)
     config = with_promises(replace(harness.config, chance="named"), promises, check)
     seeds = seeds_of(harness.check_run, check)
     # A released task keeps its runs, and up to 0.10.0 each file with the starter's docstring got these.

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from itertools import cycle, product
 
 from kvlab.course.engine.harness import GROCERIES
+from kvlab.course.engine.requirements import Promise
 from kvlab.course.mydb.check_thresholds import AGREE_S, CARTS_MAX, MISSED_CARTS, OUTAGE_S, SLOWEST_MS
 from kvlab.course.mydb.harness import (
     CART,
@@ -18,7 +19,6 @@ from kvlab.course.mydb.harness import (
     side_condition,
     to_do,
 )
-from kvlab.course.projects.project import Promise
 from kvlab.explain import violation as v
 
 BANK: Promise = "linearizable"

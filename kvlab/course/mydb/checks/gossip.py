@@ -319,7 +319,9 @@ class _Rates(NamedTuple):
 def _count_messages(harness: Harness, nodes: int, for_s: int) -> _Rates:
     with harness.cluster(nodes) as run:
         run.wait(500)  # a greeting to all at the start is fine
-        if "convergence" in harness.task.promises:  # servers that share no cart have nothing to compare
+        if (
+            "convergence" in harness.requirements.promises
+        ):  # servers that share no cart have nothing to compare
             run.fill(f"cart:{number}" for number in range(FEW_CARTS))
             run.wait(1000 * REPAIR_S)
         with recording(run.world) as messages:

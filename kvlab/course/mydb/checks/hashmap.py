@@ -7,7 +7,6 @@ from collections.abc import Sequence
 from kvlab.course.engine.harness import GROCERIES
 from kvlab.course.mydb.check_thresholds import CARTS_MAX
 from kvlab.course.mydb.harness import EMPTY, ODD, Harness, Run, rule_forbids, side_condition
-from kvlab.course.projects.budget_checks import on_disk
 from kvlab.explain import violation as v
 from kvlab.script.noderef import NodeName
 from kvlab.text.script_words import quoted
@@ -110,7 +109,7 @@ def forgets_an_evicted_cart(harness: Harness) -> None:
     with harness.cluster() as run:
         _overfill(run, carts)
         run.expect_read(SERVER, key=next(cart for cart in carts if not run.stored(SERVER, cart)))
-        disk = on_disk(run.shop, NodeName(SERVER))
+        disk = run.shop.disk_bytes(NodeName(SERVER))
         if left := [cart for cart in carts if not run.stored(SERVER, cart) and cart.encode() in disk]:
             raise run.wrong(v.Leftovers(key=left[0], node=SERVER, count=len(left)))
 

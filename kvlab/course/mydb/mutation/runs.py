@@ -15,16 +15,16 @@ from msgspec.structs import replace
 from kvlab import stages
 from kvlab.config import ClusterConfig
 from kvlab.course import restrictions
-from kvlab.course.engine.failure_report import cluster_line, joined
+from kvlab.course.engine.failure_report import cluster_line, merge_waits
 from kvlab.course.engine.harness import CheckFailed, CheckRun
-from kvlab.course.engine.run_checks import FIRST_WITH_A_RING, FIXED_SEED, cluster_of
+from kvlab.course.engine.run_checks import FIXED_SEED, cluster_of
 from kvlab.course.engine.step_budget import METER
 from kvlab.course.engine.traffic import recording
 from kvlab.course.mydb.harness import CART, Harness, Run
 from kvlab.course.mydb.mutation.mutants import Mutant
 from kvlab.course.mydb.mutation.situations import Situation
 from kvlab.course.mydb.mutation.story import Ending, Impossible, Story
-from kvlab.course.mydb.task import Task
+from kvlab.course.mydb.step import FIRST_WITH_A_RING, MydbStep
 from kvlab.errors import KvlabError
 from kvlab.world.print_capture import without_await_warnings
 
@@ -59,7 +59,7 @@ class Played(NamedTuple):
 class Runs:
     """The runs of one text. Each mutant gets a file in `folder`, and each run is made once."""
 
-    def __init__(self, task: Task, text: str, folder: Path) -> None:
+    def __init__(self, task: MydbStep, text: str, folder: Path) -> None:
         self._task, self.text, self._folder = replace(task, steps=STEPS), text, folder
         self._played: dict[tuple[Mutant | None, Situation, int], Played | None] = {}
         self._traces: dict[tuple[Mutant | None, Situation], Trace] = {}
@@ -149,7 +149,7 @@ class Runs:
             raise METER.error
         if ending.answer not in ending.choices:
             return None
-        *lines, last = cluster_line(config, self.file_of(mutant)), *joined(run.shop.lines)
+        *lines, last = cluster_line(config, self.file_of(mutant)), *merge_waits(run.shop.lines)
         usual = ending.condition(situation.usual)
         is_the_read = usual.startswith("get ")  # a second one might find the cart repaired
         scenario = "".join(
@@ -177,7 +177,7 @@ class Runs:
         file = self.file_of(mutant)
         stage = replace(stages.find(self._config.stage), file=str(file))
         config = replace(self._config, stage=stage, seed=FIXED_SEED + variation)
-        harness = Harness(self._task, CheckRun(self._task, config))
+        harness = Harness(CheckRun(self._task, config), self._task.chapter)
         METER.begin(str(file), STEPS)
         with restrictions.around(file), without_await_warnings(), harness.cluster() as run:
             yield run, config

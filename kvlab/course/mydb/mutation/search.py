@@ -25,7 +25,7 @@ from kvlab.course.mydb.mutation.question import FileQuestions, MutantQuestion, W
 from kvlab.course.mydb.mutation.runs import VARIATIONS, Runs
 from kvlab.course.mydb.mutation.situations import SITUATIONS, Situation
 from kvlab.course.mydb.mutation.story import about_servers, setting
-from kvlab.course.mydb.task import Task
+from kvlab.course.mydb.step import MydbStep
 
 RUNS_MAX = 150
 """The most new runs in the search for one question."""
@@ -48,14 +48,14 @@ class _Chosen(NamedTuple):
     """It shows what the line is for. If the question's mutant is killed, the two are the same."""
 
 
-def questions_about(task: Task, text: str, wanted: Wanted) -> FileQuestions:
+def questions_about(task: MydbStep, text: str, wanted: Wanted) -> FileQuestions:
     """The text must be one that the checks could run."""
     new = new_lines(text, wanted.earlier) & new_lines(text, task.starter_text)
-    own = [one for one in SITUATIONS if one.chapter == task.step and one.milestone not in wanted.failed]
-    basic = [one for one in reversed(SITUATIONS) if one.chapter < task.step and one.is_basic]
+    own = [one for one in SITUATIONS if one.chapter == task.number and one.milestone not in wanted.failed]
+    basic = [one for one in reversed(SITUATIONS) if one.chapter < task.number and one.is_basic]
     with tempfile.TemporaryDirectory(prefix="kvlab-mutants-") as folder:
         runs = Runs(task, text, Path(folder).resolve())
-        if task.step > LAST_ABOUT_THE_RING:
+        if task.number > LAST_ABOUT_THE_RING:
             new -= runs.lines_of_the_ring()
         search = _Search(runs, mutants_by_line(text, new), own, basic, Random(wanted.seed))
         found = islice(search.chosen(), wanted.count)
@@ -68,7 +68,7 @@ def questions_about(task: Task, text: str, wanted: Wanted) -> FileQuestions:
         return FileQuestions(tuple(chosen.values()), servers, setting(task), listing)
 
 
-def _question(task: Task, runs: Runs, chosen: _Chosen, with_account: bool) -> MutantQuestion:
+def _question(task: MydbStep, runs: Runs, chosen: _Chosen, with_account: bool) -> MutantQuestion:
     mutant, situation = chosen.asked
     played = runs.played(mutant, situation)
     assert played is not None

@@ -12,7 +12,8 @@ from typing import NamedTuple
 
 from kvlab.course.mydb.check_thresholds import SLOW_MS, SLOWEST_MS
 from kvlab.course.mydb.harness import HOPS_MS, Run
-from kvlab.course.mydb.task import TIMEOUT_MS, Task
+from kvlab.course.mydb.step import MydbStep
+from kvlab.course.mydb.task import TIMEOUT_MS
 from kvlab.errors import Outcome, listed
 from kvlab.explain.violation import texts
 
@@ -39,7 +40,7 @@ class Impossible(Exception):
     """With this file, the story can't go on as it's told."""
 
 
-def setting(task: Task) -> str:
+def setting(task: MydbStep) -> str:
     """Say what each story of a chapter takes for granted."""
     if task.nodes == 1:
         return "The server runs the changed file, and has no carts at first."

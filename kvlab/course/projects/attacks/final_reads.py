@@ -34,7 +34,7 @@ def read_at_every_server(shop: CheckedCluster) -> None:
         if _stores_agree(shop, written) and _wrong_end(shop, written) is None:
             return
         shop.wait(wait_ms)
-    if SAME in shop.project.promises and not _stores_agree(shop, written):
+    if SAME in shop.requirements.promises and not _stores_agree(shop, written):
         shop.do(Check(SAME))
     if failure := _wrong_end(shop, written):
         raise failure
@@ -42,14 +42,14 @@ def read_at_every_server(shop: CheckedCluster) -> None:
 
 def _stores_agree(shop: CheckedCluster, keys: Sequence[Key]) -> bool:
     """Return whether all running servers store the same, or needn't."""
-    if SAME not in shop.project.promises:
+    if SAME not in shop.requirements.promises:
         return True
     return all(len({frozenset(value) for _node, value in shop.copies(key)}) <= 1 for key in keys)
 
 
 def _wrong_end(shop: CheckedCluster, keys: Sequence[Key]) -> CheckFailed | None:
     """Return what more time might repair. Raises CheckFailed about what it can't."""
-    converges = SAME in shop.project.promises
+    converges = SAME in shop.requirements.promises
     for key in keys:
         reads: list[Operation] = []
         for node in shop.world.up():

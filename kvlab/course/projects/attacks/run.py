@@ -27,7 +27,7 @@ def play(shop: CheckedCluster, lines: Lines, moves: Sequence[Move]) -> Seen:
         shop.wait(LOOK_MS)
     history = shop.session.history
     # No `expect` can stand for a read that was begun. But an old read is never linearizable.
-    if LINEAR in shop.project.promises or any(read in history[before:] for read in stale_reads(history)):
+    if LINEAR in shop.requirements.promises or any(read in history[before:] for read in stale_reads(history)):
         shop.do(Check(LINEAR))
     read_at_every_server(shop)
     _follow(shop, lines.ending)

@@ -23,7 +23,6 @@ from kvlab.course.projects.attacks.run import play
 from kvlab.course.projects.attacks.scenario import Lines, in_turns
 from kvlab.course.projects.attacks.schema import AttackSpec
 from kvlab.course.projects.attacks.shrink import shortened
-from kvlab.course.projects.project import CheckSpec
 from kvlab.design.rpc import words
 from kvlab.modelcheck.search import ModelChecker
 
@@ -35,7 +34,9 @@ TURNS_OF_A_NEW_KIND = 3
 class AttackModel:
     """A `Model` whose transitions only change the scenario. `violates_invariant` runs it."""
 
-    def __init__(self, check_run: CheckRun, attack: AttackSpec, lines: Lines, only_follows_up: bool) -> None:
+    def __init__(
+        self, check_run: CheckRun, attack: AttackSpec, lines: Lines, starter_text: str, only_follows_up: bool
+    ) -> None:
         """Without `only_follows_up`, any later message can be the next move. That's for a long search."""
         self._check_run, self._attack, self._lines, self._only_follows_up = (
             check_run,
@@ -43,6 +44,7 @@ class AttackModel:
             lines,
             only_follows_up,
         )
+        self._starter_text = starter_text
         self._made: tuple[Move, ...] = ()
         self._seen: dict[tuple[Move, ...], Seen] = {}
         self.failure: CheckFailed | None = None
@@ -74,7 +76,7 @@ class AttackModel:
         if self._made and self._only_follows_up:
             caused = _beyond(seen.arrivals, self._seen[self._made[:-1]].arrivals)
             moves = [move for move in moves if move.arrival in caused]
-        return _mixed(moves, _kinds_in(self._check_run.project.starter_text))
+        return _mixed(moves, _kinds_in(self._starter_text))
 
 
 def _beyond(arrivals: Sequence[Arrival], before: Sequence[Arrival]) -> set[Arrival]:
@@ -112,15 +114,16 @@ def _kinds_in(starter_text: str) -> Collection[str]:
     return words(node.name for node in ast.walk(tree) if isinstance(node, ast.AsyncFunctionDef)).keys()
 
 
-def run_attacks(check_run: CheckRun, spec: CheckSpec, *, only_follows_up: bool = True) -> None:
-    """Play the casts of this check. Raises CheckFailed."""
-    for attack in check_run.project.casts:
-        if attack.check == spec.name:
-            seed = check_run.config.seed if attack.seed is None else attack.seed
-            # With `chance=named`, the name after `as` would be that of one request, and not a customer.
-            theirs = CheckRun(check_run.project, replace(check_run.config, chance="stream", seed=seed))
-            for lines in in_turns(attack, check_run.project.nodes):
-                _play_games(theirs, AttackModel(theirs, attack, lines, only_follows_up), attack.games)
+def run_attack(
+    check_run: CheckRun, attack: AttackSpec, starter_text: str, *, only_follows_up: bool = True
+) -> None:
+    """Search for faults in the design's messages that break this attack's scenario. Raises CheckFailed."""
+    seed = check_run.config.seed if attack.seed is None else attack.seed
+    # With `chance=named`, the name after `as` would be that of one request, and not a customer.
+    own_run = CheckRun(check_run.requirements, replace(check_run.config, chance="stream", seed=seed))
+    for lines in in_turns(attack, check_run.requirements.nodes):
+        model = AttackModel(own_run, attack, lines, starter_text, only_follows_up)
+        _play_games(own_run, model, attack.games)
 
 
 def _play_games(check_run: CheckRun, model: AttackModel, games: int) -> None:

@@ -10,16 +10,15 @@ from itertools import accumulate
 from msgspec.structs import replace
 from rich.text import Text
 
-from kvlab.course.chapters import Chapter, ExerciseHint
 from kvlab.course.curriculum import Step, Stop, stop_of_code
-from kvlab.course.exercise_interface import Exercise, solution_file
-from kvlab.course.mydb.task import Milestone
+from kvlab.course.exercise_interface import Exercise, ExerciseHint, Milestone
 from kvlab.course.pieces import loader
 from kvlab.course.runner.choose_hint import hints_for
 from kvlab.course.runner.watcher import PieceWatcher
-from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, CheckStatus, PieceVerdict
+from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, CheckStatus, Verdict
 from kvlab.course.verdict_text import (
     LIKE_STARTER,
+    Layout,
     Line,
     about_cap,
     last_part_that_works,
@@ -79,7 +78,7 @@ def _has_a_run(check: Check | None) -> bool:
     return check.failure.kind is CallLogKind.SCENARIO and bool(check.failure.trail and check.failure.scenario)
 
 
-def _calls(verdict: PieceVerdict) -> Sequence[str]:
+def _calls(verdict: Verdict) -> Sequence[str]:
     """Return the lines of Python that lead to the first failure, if it has any."""
     failure = verdict.first and verdict.first.failure
     if not failure or failure.kind is not CallLogKind.CALLS or failure.trail == (failure.call,):
@@ -95,11 +94,11 @@ class ExercisePage(BookPage):
         self._context, self._chapter, self._of = context, context.chapter, of
         self._mine, self._watcher = mine, PieceWatcher(mine, of)
         self._status = CheckStatus()  # of a design's checks, while they run
-        self._verdict: PieceVerdict | None = None
+        self._verdict: Verdict | None = None
         self._checked_state: object = None  # of the file that the verdict or the trouble is about
         self._checking, self._missing, self._trouble = False, False, ""
         self.keys = {"e": ("edit", self._edit), "h": ("tip", self._hint), "r": ("run", self._run_mine)}
-        if isinstance(of, Chapter):
+        if not of.is_design:
             with context.explained():
                 mine.keep_track()
 
@@ -146,7 +145,7 @@ class ExercisePage(BookPage):
         """Return whether the verdict that we have is about an earlier save."""
         return self._checking
 
-    def _verdict_of(self, state: object) -> PieceVerdict | None:
+    def _verdict_of(self, state: object) -> Verdict | None:
         """Return None until this version of the file is checked. Raises UserError if that has gone wrong."""
         if self._checking or state != self._checked_state:
             return None
@@ -182,7 +181,7 @@ class ExercisePage(BookPage):
             yield Fold(f"All {len(rules)} checks", Unfold(0), [Group(rules, tight=True)])
         yield from self._others()
 
-    def _signs(self, verdict: PieceVerdict | None) -> Block:
+    def _signs(self, verdict: Verdict | None) -> Block:
         checking = "Checking ..."
         if verdict is None or not verdict.checks:
             return said(checking if self._checking else "No check could run:", "dim")
@@ -193,12 +192,14 @@ class ExercisePage(BookPage):
             return Verbatim([Text.assemble(signs, "   ", line)])
         return Group([Prose(signs), Prose(line)], tight=True)
 
-    def _failure(self, verdict: PieceVerdict | None, columns: int) -> Iterator[Block]:
+    def _failure(self, verdict: Verdict | None, columns: int) -> Iterator[Block]:
         if verdict is None:
             yield said(self._trouble, "red")
             return
         if verdict.broken or verdict.problem is not None:
-            yield verbatim(line for line in verdict_lines(verdict, "", columns=columns)[1:] if line[0])
+            yield verbatim(
+                line for line in verdict_lines(verdict, "", Layout(columns=columns))[1:] if line[0]
+            )
         elif verdict.first is not None:
             if part := last_part_that_works(verdict):
                 yield said(f"{part.title}: done. To watch it in the servers, press r.", "green")
@@ -219,12 +220,12 @@ class ExercisePage(BookPage):
             )
         yield Group(buttons, tight=True)
 
-    def _report(self, verdict: PieceVerdict, check: Check) -> Iterator[Block]:
+    def _report(self, verdict: Verdict, check: Check) -> Iterator[Block]:
         yield from self._watch_button()
         yield from self._prints(verdict)
         yield verbatim(page_lines(check, self._context.columns, paste_line(verdict.chapter)))
 
-    def _prints(self, verdict: PieceVerdict) -> Iterator[Block]:
+    def _prints(self, verdict: Verdict) -> Iterator[Block]:
         """Fold all but the last ones, so the result below them stays in sight."""
         again = f"kvlab check {self._of.key}"
         printed, columns = prints_of(verdict), self._context.columns
@@ -239,7 +240,7 @@ class ExercisePage(BookPage):
         fold = Fold(label, Unfold(1), [verbatim(prints[:folded])])
         yield Group([verbatim(title), *([fold] if folded else []), verbatim(prints[folded:])], tight=True)
 
-    def _ways_to_start_over(self, verdict: PieceVerdict) -> Iterator[Button]:
+    def _ways_to_start_over(self, verdict: Verdict) -> Iterator[Button]:
         if verdict.problem is not None or verdict.older:
             yield Button("Start over", CallPage(self._reset), "Your file is kept as a backup.")
 
@@ -322,9 +323,9 @@ class ExercisePage(BookPage):
         if verdict is None and not has_loaded:
             raise UserError("Your file is being checked. Try again in a moment")
         begun = (
-            self._mine.begun(self._of.key)
-            if isinstance(self._of, Chapter)
-            else bool(self._of.project.starter) or self._mine.has_begun(self._of)
+            self._of.starter_file or self._mine.has_begun(self._of)
+            if self._of.is_design
+            else self._mine.begun(int(self._of.key))
         )
         if verdict and verdict.problem and begun:
             raise UserError(f"Your file can't run yet. Press e, and look at {verdict.problem.place}")
@@ -361,7 +362,7 @@ class ExercisePage(BookPage):
 
 
 def solution_page(of: Exercise) -> BookPage:
-    file = solution_file(of)
+    file = of.solution_file
     assert file is not None
     return BookPage("our solution", [Heading(f"Our {of.piece}"), Code(read_text(file), "python")])
 
@@ -395,7 +396,7 @@ class HintsPage(BookPage):
         buttons = [Button("Back to my code", CallPage(self._context.pop))]
         if self.seen < count:
             buttons.append(Button("Show a bigger tip", CallPage(self.more)))
-        elif solution_file(self._of) is not None:
+        elif self._of.solution_file is not None:
             buttons.append(Button("Give up, and read our solution", CallPage(self._give_up)))
         yield Group(buttons, tight=True)
 

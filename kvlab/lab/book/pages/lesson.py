@@ -19,7 +19,8 @@ from kvlab.course.curriculum import (
     steps_of,
 )
 from kvlab.course.finale import finale_command
-from kvlab.course.projects.project import GROWS
+from kvlab.course.mydb import registry
+from kvlab.course.mydb.registry import StepEntry
 from kvlab.lab.book import markdown, navigation_buttons
 from kvlab.lab.book.base_page import BookPage
 from kvlab.lab.book.blocks import Block, Button, Code, Group, GuessHere, Heading, StepHere
@@ -32,6 +33,10 @@ from kvlab.lab.book.viewport import Viewport
 
 def _anchor(heading: str) -> str:
     return re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-")
+
+
+_OPENED_BY = {f"$ kvlab watch {step.name}": step for step in registry.STEPS if step.is_optional}
+"""A command on the finale's page, and the step whose button stands above it."""
 
 
 class _Sections(BookPage):
@@ -92,18 +97,22 @@ class FinalePage(LateLessonPage):
     def blocks(self) -> Iterator[Block]:
         for block in self.fixed:
             command = block.text if isinstance(block, Code) else ""
-            if command.startswith(f"$ kvlab watch {GROWS}") and self._context.reader.track is Track.MYDB:
-                yield self._optional_step_button()
+            if (
+                step := _OPENED_BY.get(command.partition("\n")[0])
+            ) and self._context.reader.track is Track.MYDB:
+                yield self._optional_step_button(step)
             elif command.startswith(f"$ {finale_command(Track.MYDB, {})}"):
                 yield Button("Attack my database", CallPage(self._attack))
             yield block
         yield navigation_buttons.end_of_lesson(self._context.reader.way(FINALE))
 
-    def _optional_step_button(self) -> Button:
+    def _optional_step_button(self, step: StepEntry) -> Button:
         you = self._context.reader
-        is_done = (GROWS, "build") in you.noted
+        is_done = (step.name, "build") in you.noted
         about = "✓ Your file has passed." if is_done else "It's optional."
-        return Button("Let Plum grow", OpenPage(GROWS), about, optional=is_done or FINALE.is_done(you.noted))
+        return Button(
+            step.finale_button, OpenPage(step.name), about, optional=is_done or FINALE.is_done(you.noted)
+        )
 
     def _attack(self) -> None:
         self._context.push(AttackPage(self._context))

@@ -8,11 +8,10 @@ from functools import partial
 
 from msgspec.structs import replace
 
+from kvlab.course.design_exercise import DesignExercise
 from kvlab.course.engine import status_text
 from kvlab.course.engine.counterexample_text import lines_before_the_trace
-from kvlab.course.exercise_interface import ProjectExercise
-from kvlab.course.mydb.task import Task
-from kvlab.course.verdict import Check, Hotspot, PieceVerdict
+from kvlab.course.verdict import Check, Hotspot, Verdict
 from kvlab.course.verdict_text import MEASURED
 from kvlab.course.workspace import Workspace
 from kvlab.debugger.recorded_run import can_be_played
@@ -38,9 +37,9 @@ RECORDING = "Recording the run for the debugger. That takes about as long as its
 class ProjectPage(ExercisePage):
     """The checks end at the first failure, unless you ask for all."""
 
-    def __init__(self, context: BookContext, mine: Workspace, of: ProjectExercise) -> None:
+    def __init__(self, context: BookContext, mine: Workspace, of: DesignExercise) -> None:
         super().__init__(context, mine, of)
-        self._exercise, self._project = of, of.project
+        self._exercise, self._project = of, of
         self.keys |= {"w": ("watch", self._watch_failure), "a": ("all", self._check_all)}
         self._began = time.monotonic()
         self._status_shown: object = None
@@ -102,11 +101,11 @@ class ProjectPage(ExercisePage):
 
     def _status_rows(self) -> Block:
         status, project = self._status, self._project
-        total = len(project.required) if isinstance(project, Task) else project.points
+        total = len(project.required_milestones) or project.points
         marks = [SIGNS.get(outcome, FAILED) for outcome in status.outcomes] + [LATER] * total
         rows = [sign_row(marks[:total], (f"Checking ...{self._elapsed()}", "dim"))]
         if status.total:
-            rows.append(said(status_text.so_far(status, is_mydb=isinstance(project, Task))))
+            rows.append(said(status_text.so_far(status, has_milestones=bool(project.milestones))))
         return Group(rows, tight=True)
 
     def _running_check(self) -> Iterator[Block]:
@@ -117,7 +116,7 @@ class ProjectPage(ExercisePage):
         if hotspot is not None:
             yield said(status_text.about_hotspot(hotspot), "yellow")
 
-    def _report(self, verdict: PieceVerdict, check: Check) -> Iterator[Block]:
+    def _report(self, verdict: Verdict, check: Check) -> Iterator[Block]:
         if self._checking and check.failure and check.failure.counterexample:
             yield from self._watch_button()
             yield from self._prints(verdict)
@@ -125,7 +124,7 @@ class ProjectPage(ExercisePage):
         else:
             yield from super()._report(verdict, check)
 
-    def _failure(self, verdict: PieceVerdict | None, columns: int) -> Iterator[Block]:
+    def _failure(self, verdict: Verdict | None, columns: int) -> Iterator[Block]:
         yield from self._why_slow(verdict.hotspot if verdict else None)
         yield from super()._failure(verdict, columns)
 
@@ -168,7 +167,7 @@ class ProjectPage(ExercisePage):
             yield from self._why_slow(verdict.hotspot)
         if verdict is not None and verdict.measured:
             yield said(MEASURED.format_map(verdict.measured))
-        elif verdict is not None and self._project.starter:
+        elif verdict is not None and self._project.starter_file:
             if verdict.stopped_early:
                 yield Button("Try all checks", CallPage(self._check_all), "It counts your points.")
         elif verdict is not None and verdict.checks:
@@ -224,7 +223,7 @@ class ProjectPage(ExercisePage):
 class CasePage(ProjectPage):
     """A failed check plays on the board of the case's game, which `games` shows. So does your attack."""
 
-    def __init__(self, context: BookContext, mine: Workspace, of: ProjectExercise, games: Games) -> None:
+    def __init__(self, context: BookContext, mine: Workspace, of: DesignExercise, games: Games) -> None:
         super().__init__(context, mine, of)
         self._games = games
 

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import TypeAlias
 
 from kvlab.course.mydb.milestone_text import REGRESSED, shows_task
-from kvlab.course.verdict import Check, PieceVerdict
+from kvlab.course.verdict import Check, Verdict
 from kvlab.debugger.recorded_run import check_to_play
 from kvlab.errors import KvlabError
 from kvlab.lab.game.debugger.recheck import News
@@ -15,7 +15,7 @@ from kvlab.usercode.load_file import Saves
 
 Load: TypeAlias = Callable[[Check], None]
 """Makes the debugger show a check's run. It may raise KvlabError."""
-VerdictOf: TypeAlias = Callable[[object], PieceVerdict | None]
+VerdictOf: TypeAlias = Callable[[object], Verdict | None]
 """Returns the verdict on the file with this `file_state`, or None so far. It may raise KvlabError."""
 
 
@@ -46,9 +46,9 @@ class VerdictFollower:
         return show_verdict(verdict, failed_before, self._load, is_all=True)
 
 
-def show_verdict(verdict: PieceVerdict, failed_before: Check | None, load: Load, *, is_all: bool) -> News:
+def show_verdict(verdict: Verdict, failed_before: Check | None, load: Load, *, is_all: bool) -> News:
     """Load the verdict's run, if it has one. `is_all`: it's about all checks."""
-    is_good = verdict.passed or (shows_task(verdict) and verdict.reached > 0)
+    is_good = verdict.passed or (shows_task(verdict) and verdict.progress.reached > 0)
     news = News(_result(verdict, failed_before, is_all=is_all), "win" if is_good else "loss")
     if (check := check_to_play(verdict)) is None:
         return news
@@ -59,7 +59,7 @@ def show_verdict(verdict: PieceVerdict, failed_before: Check | None, load: Load,
     return news._replace(is_shown=True)
 
 
-def _result(verdict: PieceVerdict, failed_before: Check | None, *, is_all: bool) -> str:
+def _result(verdict: Verdict, failed_before: Check | None, *, is_all: bool) -> str:
     """If the debugger can show a failure, it says what went wrong. Otherwise this has to."""
     if verdict.passed:
         return (
@@ -76,16 +76,16 @@ def _result(verdict: PieceVerdict, failed_before: Check | None, *, is_all: bool)
     return f"{text} {found.headline if found else _sentence(check.failure.got)}"
 
 
-def _first_failure(verdict: PieceVerdict, check: Check, before: Check | None) -> str:
+def _first_failure(verdict: Verdict, check: Check, before: Check | None) -> str:
     is_the_same = before is not None and (before.name, before.milestone) == (check.name, check.milestone)
     verb = "still fails" if is_the_same else "fails"
-    if verdict.current is None:
+    if verdict.progress.current is None:
         return f"After your save, the check {check.name} {verb}."
-    if verdict.has_regressed:
-        return f"{REGRESSED}: {verdict.current.rule}"
-    if shows_task(verdict) and verdict.reached:
-        return f"Milestone {verdict.reached} passes. Next: {verdict.current.rule}"
-    return f"After your save, milestone {verdict.reached + 1} {verb}."
+    if verdict.progress.has_regressed:
+        return f"{REGRESSED}: {verdict.progress.current.rule}"
+    if shows_task(verdict) and verdict.progress.reached:
+        return f"Milestone {verdict.progress.reached} passes. Next: {verdict.progress.current.rule}"
+    return f"After your save, milestone {verdict.progress.reached + 1} {verb}."
 
 
 def _sentence(text: str) -> str:

@@ -14,7 +14,7 @@ from typing import Any
 
 import msgspec
 
-from kvlab.course.exercise_interface import our_cases
+from kvlab.course.catalog import our_cases
 from kvlab.game.controller import GameController
 from kvlab.web import game
 

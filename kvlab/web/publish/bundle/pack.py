@@ -31,16 +31,17 @@ from functools import partial
 from importlib.util import find_spec
 from pathlib import Path
 
-from kvlab.course.chapters import PIECE_FOLDER
-from kvlab.course.exercise_interface import ProjectExercise
-from kvlab.course.exercise_interface import exercises as every_exercise
+from kvlab.course.catalog import exercises as every_exercise
+from kvlab.course.design_exercise import DesignExercise
 from kvlab.course.finale.result_image import LETTERS
+from kvlab.course.mydb.registry import SOLUTION_NAMES
 from kvlab.course.mydb.solutions import SOURCE
-from kvlab.course.mydb.task import Task
 from kvlab.course.pieces import loader
-from kvlab.design.examples import AFTER_CHAPTER, EXAMPLES, example, growth_folder
+from kvlab.course.pieces.piece import PIECE_FOLDER
+from kvlab.design.examples import EXAMPLES, example, growth_folder
 from kvlab.web import exercises
 from kvlab.web.publish.bundle import game_openings, stdlib_subset, strip_docstrings
+from kvlab.web.publish.bundle.eager_imports import files_loaded_by
 from kvlab.web.publish.bundle.pyodide_runner import run_in_pyodide
 from kvlab.web.publish.check_plan import parts_for_page
 from kvlab.web.publish.mydb_tasks import task_for_page
@@ -67,44 +68,19 @@ LEFT_OUT = (
 """Parts of kvlab that no page imports."""
 
 ONLY_TO_WORK = (
-    *("cluster.py", "course/pieces/adapters/", "grade/", "course/runner/", "lab/", "scorecard.py"),
-    *(
-        "web/exercises.py",
-        "web/milestone_view.py",
-        "web/own_code.py",
-        "web/syntax_check.py",
-        "web/terminal.py",
-        "web/workbench.py",
-    ),
-    *("course/finale/", "web/finale.py", "web/cluster/fuzz_playback.py", "web/cluster/fuzz_sentences.py"),
-    *("web/design_checks.py", "web/interruption.py", "web/verdict_view.py"),
-    *("course/mydb/mutation/", "web/question_view.py"),
-    *("web/debugger/", "game/own_code/check_playback.py"),
-    *("course/mydb/checks/", "course/mydb/harness.py", "course/engine/run_checks.py"),
-    *("course/progress/checkpoints.py", "course/mydb/contract.py", "course/mydb/milestones.py"),
-    "course/mydb/declared_promises.py",
-    *("course/as_test.py", "course/compare.py", "course/measuring.py", "course/predict.py"),
-    *("course/progress/", "course/verdict_json.py", "course/workspace.py", "world/blocking.py"),
-    *("course/curriculum.py", "course/workspace_zip.py", "course/progress/starting_file.py"),
-    *("course/engine/harness.py", "course/engine/failure_report.py", "course/projects/hard_workloads.py"),
-    *("course/projects/scripted_checks.py", "course/projects/budget_checks.py"),
-    *(
-        "course/engine/fuzz_checks.py",
-        "course/engine/check_parts.py",
-        "course/projects/interrupted_writes.py",
-    ),
-    *("course/given.py", "course/paste.py", "course/pieces/host.py", "course/workspace_readme.py"),
-    *("course/mydb/hint_search.py", "course/mydb/sibling_model.py", "course/mydb/step_files.py"),
-    *("course/engine/broken_rule.py", "course/projects/metrics.py", "course/engine/traffic.py"),
-    *("course/projects/attacks/final_reads.py", "course/projects/attacks/message_faults.py"),
-    *("course/projects/attacks/run.py", "course/projects/attacks/search_space.py"),
-    *("course/projects/attacks/shrink.py", "course/engine/step_budget.py", "fuzz/search.py"),
-    *("course/engine/part_executor.py", "course/engine/reuse_results.py", "course/engine/worker_pool.py"),
-    *("course/pieces/substitute_solution.py", "course/restrictions.py"),
-    *("design/probes/", "facts/design/", "web/design_pictures/"),
-    *("web/stdin_stub.py", "game/validate_case.py", "game/defense/author_report.py"),
+    *("cluster.py", "course/", "design/probes/", "facts/design/", "fuzz/search.py", "grade/", "lab/"),
+    *("game/defense/author_report.py", "game/own_code/check_playback.py", "game/validate_case.py"),
+    *("scorecard.py", "world/blocking.py"),
+    *("web/cluster/fuzz_playback.py", "web/cluster/fuzz_sentences.py", "web/debugger/"),
+    *("web/design_checks.py", "web/design_pictures/", "web/exercises.py", "web/finale.py"),
+    *("web/interruption.py", "web/milestone_view.py", "web/own_code.py", "web/question_view.py"),
+    *("web/stdin_stub.py", "web/syntax_check.py", "web/terminal.py", "web/verdict_view.py"),
+    "web/workbench.py",
 )
-"""Parts that neither a figure nor the game imports, only the pages that run the reader's code."""
+"""Parts that only the pages with the reader's code get. The exception: `ENTRY_POINTS` load of them."""
+
+ENTRY_POINTS = ("kvlab.web.json_api", "kvlab.web.game", "kvlab.web.case_game")
+"""The modules that a figure, a chapter's level and a case's level import."""
 
 AS_TEXT = ("kvlab/docs/", "kvlab/chapters/cases/")
 """Folders whose Python files are never imported, so they need no bytecode."""
@@ -259,17 +235,31 @@ def pack_part(name: str, wheels: Path, files: dict[str, bytes], pyodide: Path, t
         compress(zipped(part), to / f"{name}.zip")
 
 
+def _modules_for_pages() -> dict[str, bytes]:
+    """Return the source of each module of kvlab that some page may import, by its path."""
+    paths = [file.relative_to(ROOT).as_posix() for file in sorted((ROOT / "kvlab").rglob("*.py"))]
+    return {path: (ROOT / path).read_bytes() for path in paths if not _is_in(LEFT_OUT, path)}
+
+
+def _modules_for_lessons() -> dict[str, bytes]:
+    """Return those of them that the figures and the game need."""
+    modules = _modules_for_pages()
+    loaded = files_loaded_by(ENTRY_POINTS, modules)
+    return {path: data for path, data in modules.items() if path in loaded or not _is_in(ONLY_TO_WORK, path)}
+
+
+def _is_in(parts: tuple[str, ...], path: str) -> bool:
+    return path.removeprefix("kvlab/").startswith(parts)
+
+
 def files_of(name: str) -> dict[str, bytes]:
     """Return kvlab's files in this part, by their names in the page."""
-    package, chapters = ROOT / "kvlab", ROOT / "chapters"
+    chapters = ROOT / "chapters"
     found: dict[str, bytes] = {}
     beside: list[Path] = []  # in a clone, these lie next to the package, and in a page inside it
     if name in ("store", "source"):
         found["mmh3.py"] = Path(__file__).with_name("murmur.py").read_bytes()
-        left_out = LEFT_OUT if name == "source" else (*LEFT_OUT, *ONLY_TO_WORK)
-        for file in sorted(package.rglob("*.py")):
-            if not file.relative_to(package).as_posix().startswith(left_out):
-                found[file.relative_to(ROOT).as_posix()] = file.read_bytes()
+        found |= _modules_for_pages() if name == "source" else _modules_for_lessons()
         pages = [*chapters.glob("*/lesson.md"), *chapters.glob("*/further.md")]
         for page in pages:  # the scenarios that it runs, but no solutions
             for path in re.findall(r"kvlab run (chapters/\S+\.scenario)", page.read_text(encoding="utf-8")):
@@ -279,7 +269,7 @@ def files_of(name: str) -> dict[str, bytes]:
         beside += [*chapters.glob("projects/*.toml"), *chapters.glob("cases/*/*.toml")]
         beside += chapters.glob("cases/*/*.py")
     if name == "source":  # the reader's code must fit these
-        beside += [*chapters.glob("mydb/*.toml"), *map(example, AFTER_CHAPTER), SOURCE]
+        beside += [*chapters.glob("mydb/*.toml"), *map(example, SOLUTION_NAMES), SOURCE]
         beside += [chapter.starter for chapter in loader.chapters().values()]
         beside += chapters.glob("projects/released/*.toml")
         found[LETTERS.relative_to(ROOT).as_posix()] = LETTERS.read_bytes()
@@ -370,10 +360,10 @@ def pack(site: Path) -> int:
     (live / "engine.json").write_text(json.dumps(about), encoding="utf-8")
     for number, of in every_exercise().items():  # the editor shows them before Python is there
         shown = exercises.about(number)
-        if isinstance(of, ProjectExercise):
-            shown["parts"] = parts_for_page(of.project)
-            if isinstance(of.project, Task):
-                shown |= task_for_page(of.project)
+        if isinstance(of, DesignExercise):
+            shown["parts"] = parts_for_page(of)
+            if of.milestones:
+                shown |= task_for_page(of)
         (live / "exercises" / f"{number}.json").write_text(json.dumps(shown), encoding="utf-8")
     store = files_of("store").values()  # all that a level runs
     recorder = Path(game_openings.__file__).read_bytes()

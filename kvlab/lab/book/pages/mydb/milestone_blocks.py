@@ -7,9 +7,9 @@ from pathlib import Path
 
 from rich.text import Text
 
+from kvlab.course.exercise_interface import Milestone
 from kvlab.course.mydb import milestone_text
-from kvlab.course.mydb.task import Milestone
-from kvlab.course.verdict import PieceVerdict
+from kvlab.course.verdict import Verdict
 from kvlab.lab.book import markdown
 from kvlab.lab.book.blocks import Block, Group, Prose, said
 
@@ -18,11 +18,11 @@ SPACED_MAX = 24
 """The most signs that fit into 80 columns with gaps, next to their words."""
 
 
-def signs(verdict: PieceVerdict) -> list[tuple[str, str]]:
+def signs(verdict: Verdict) -> list[tuple[str, str]]:
     """Return one for each milestone that has points. Those after the current one aren't reached yet."""
     current = NEXT if milestone_text.shows_task(verdict) else FAILED
     count = len(milestone_text.required(verdict))
-    return ([PASSED] * verdict.reached + [current] + [LATER] * count)[:count]
+    return ([PASSED] * verdict.progress.reached + [current] + [LATER] * count)[:count]
 
 
 def sign_row(marks: Sequence[tuple[str, str]], words: tuple[str, str]) -> Block:
@@ -30,7 +30,7 @@ def sign_row(marks: Sequence[tuple[str, str]], words: tuple[str, str]) -> Block:
     return Prose(Text.assemble(gap.join(Text.assemble(mark) for mark in marks), "   ", words))
 
 
-def rule_list(verdict: PieceVerdict) -> Block:
+def rule_list(verdict: Verdict) -> Block:
     rows = zip(signs(verdict), milestone_text.required(verdict), strict=True)
     return Group(
         [Group([said(one.rule, color)], f"{sign} ", "  ") for (sign, color), one in rows], tight=True

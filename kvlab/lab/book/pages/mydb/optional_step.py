@@ -1,10 +1,10 @@
-"""The finale's optional step, mydb-grows. It lies on top of the finale's page, and leads back there."""
+"""An optional step, such as mydb-grows. It lies on top of the finale's page, and leads back there."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
-from kvlab.course.exercise_interface import ProjectExercise
+from kvlab.course.mydb.step import MydbStep
 from kvlab.course.workspace import Workspace
 from kvlab.lab.book.blocks import Block, Button
 from kvlab.lab.book.links import CallPage, OpenPage
@@ -13,7 +13,7 @@ from kvlab.lab.book.shared_state import BookContext
 
 
 class OptionalStepPage(MydbPage):
-    def __init__(self, context: BookContext, mine: Workspace, of: ProjectExercise) -> None:
+    def __init__(self, context: BookContext, mine: Workspace, of: MydbStep) -> None:
         super().__init__(context, mine, of)
         self.keys |= {"s": ("skip", self._leave)}  # the book's own key would skip the whole finale
 

@@ -11,15 +11,15 @@ from msgspec.structs import replace
 from kvlab.course.curriculum import Step, Stop, Way
 from kvlab.course.engine import status_text
 from kvlab.course.engine.measurement_text import measurement_lines
-from kvlab.course.exercise_interface import ProjectExercise
+from kvlab.course.exercise_interface import Milestone
 from kvlab.course.mydb import milestone_text
 from kvlab.course.mydb.mutation.question import MutantQuestion, Wanted
-from kvlab.course.mydb.task import Milestone, Task
+from kvlab.course.mydb.step import MydbStep
 from kvlab.course.progress import starting_file
-from kvlab.course.projects.project import MYDB
 from kvlab.course.runner.child_process import GraderProcess, check_piece
 from kvlab.course.runner.choose_hint import milestone_to_help_with
-from kvlab.course.verdict import Check, CheckOutcome, PieceVerdict
+from kvlab.course.runner.job import CheckOptions
+from kvlab.course.verdict import Check, CheckOutcome, Verdict
 from kvlab.course.verdict_text import summary
 from kvlab.course.workspace import Workspace
 from kvlab.debugger.recorded_run import can_be_played
@@ -44,11 +44,10 @@ MILESTONES_FOLD, FIRST_REPORT_FOLD = 2, 3
 class MydbPage(ProjectPage):
     """It shows one milestone at a time: its task, and its report once you have worked on it."""
 
-    def __init__(self, context: BookContext, mine: Workspace, of: ProjectExercise) -> None:
+    def __init__(self, context: BookContext, mine: Workspace, of: MydbStep) -> None:
         super().__init__(context, mine, of)
-        assert isinstance(of.project, Task)
-        self._task = of.project
-        self._letter = markdown.blocks_of(of.letter, of.checks.parent)
+        self._task = of
+        self._letter = markdown.blocks_of(of.task_markdown(), of.checks_file.parent)
         self._bad_day = CallPage(self._watch_bad_day, label="watch")
         self._run = CallPage(self._run_mine)
         self._seeds = count(1)
@@ -70,16 +69,16 @@ class MydbPage(ProjectPage):
 
     def poll(self) -> None:
         super().poll()
-        done = zip(self._task.required, self._status.outcomes, strict=False)
+        done = zip(self._task.required_milestones, self._status.outcomes, strict=False)
         self._close_tips_of([one.name for one, outcome in done if outcome is CheckOutcome.PASSED])
 
     def _say_verdict(self) -> None:
-        if (verdict := self._verdict) is None or not verdict.milestones:
+        if (verdict := self._verdict) is None or not verdict.progress.milestones:
             self._context.say("No check could run on your file. Esc shows why.")
             return
         state = milestone_text.all_passed(verdict) if verdict.passed else milestone_text.position(verdict)
         self._context.say(f"Checked: {state}. Esc shows more.")
-        self._close_tips_of([one.name for one in verdict.milestones if one.passed])
+        self._close_tips_of([one.name for one in verdict.progress.milestones if one.passed])
 
     def _close_tips_of(self, passed: list[str]) -> None:
         """Other tips stay open, because some editors save while you type."""
@@ -129,13 +128,13 @@ class MydbPage(ProjectPage):
         verdict = None if self._is_outdated() else self._verdict
         milestone = (verdict and milestone_text.current_milestone(verdict)) or self._task.milestones[0]
         number = self._task.milestones.index(milestone) + 1
-        yield from self._task_of(milestone, f"Milestone {number} of {len(self._task.required)}")
+        yield from self._task_of(milestone, f"Milestone {number} of {len(self._task.required_milestones)}")
 
     def _task_of(self, milestone: Milestone, label: str) -> Iterator[Block]:
         return milestone_blocks.task(milestone, label, self._task.path.parent)
 
-    def _signs(self, verdict: PieceVerdict | None) -> Block:
-        if verdict is None or not verdict.milestones:
+    def _signs(self, verdict: Verdict | None) -> Block:
+        if verdict is None or not verdict.progress.milestones:
             return super()._signs(verdict)
         if verdict.passed:
             return said(f"✓ {milestone_text.all_passed(verdict)}", "green")
@@ -145,12 +144,12 @@ class MydbPage(ProjectPage):
             rows.append(said(summary(verdict)))
         if not milestone_text.shows_task(verdict):
             if above := milestone_text.above_a_report(verdict):
-                rows.append(said(above, "yellow" if verdict.has_regressed else ""))
-        elif verdict.reached:
-            rows.append(said(f"✓ {verdict.milestones[verdict.reached - 1].rule}", "green"))
+                rows.append(said(above, "yellow" if verdict.progress.has_regressed else ""))
+        elif verdict.progress.reached:
+            rows.append(said(f"✓ {verdict.progress.milestones[verdict.progress.reached - 1].rule}", "green"))
         return Group(rows, tight=True)
 
-    def _report(self, verdict: PieceVerdict, check: Check) -> Iterator[Block]:
+    def _report(self, verdict: Verdict, check: Check) -> Iterator[Block]:
         milestone, report = self._task.milestone(check.milestone), [*super()._report(verdict, check)]
         if not milestone_text.shows_task(verdict):
             yield from report
@@ -160,7 +159,9 @@ class MydbPage(ProjectPage):
         yield from self._task_of(milestone, "Next")
         yield said(milestone_text.so_far(check))
         if check.found_mistake:  # each milestone has its own fold, so the next one begins closed
-            yield Fold("Why does my file do that?", Unfold(FIRST_REPORT_FOLD + verdict.reached), report)
+            yield Fold(
+                "Why does my file do that?", Unfold(FIRST_REPORT_FOLD + verdict.progress.reached), report
+            )
 
     def _way(self, *, is_done: bool) -> Way:
         return replace(self._context.reader.way(Stop(self._task.chapter, Step.BUILD)), is_done=is_done)
@@ -182,19 +183,19 @@ class MydbPage(ProjectPage):
 
     def _now_checking(self) -> Milestone | None:
         """Leave out those that have passed before. Their tasks would only flicker by."""
-        status, reached = self._status, self._verdict.reached if self._verdict else 0
+        status, reached = self._status, self._verdict.progress.reached if self._verdict else 0
         is_new = reached <= status.passed == len(status.outcomes)
         return self._task.milestone(status.milestone) if status.milestone and is_new else None
 
     def _other_beginning(self) -> Iterator[Button]:
-        if (before := starting_file.step_before(self._of)) is None:
+        if (before := self._of.previous) is None:
             return
         if starting_file.is_from_yours(self._mine, self._of):
             yield Button(f"Begin with our {before.piece}", CallPage(self._reset_to_ours), optional=True)
         elif starting_file.yours_before(self._mine, self._of):
             yield Button(f"Begin with my {before.piece}", CallPage(self._reset), optional=True)
 
-    def _ways_to_start_over(self, verdict: PieceVerdict) -> Iterator[Button]:
+    def _ways_to_start_over(self, verdict: Verdict) -> Iterator[Button]:
         yield Button("Start over", CallPage(self._reset), "Your file is kept as a backup.", optional=True)
         if before := starting_file.yours_before(self._mine, self._of):
             yield Button(f"Start over with our {before.piece}", CallPage(self._reset_to_ours), optional=True)
@@ -202,7 +203,7 @@ class MydbPage(ProjectPage):
     def _passed(self, path: str) -> Iterator[Block]:
         yield said(f"It works! Is it homework? Then hand in {path}")
         yield from markdown.blocks_of(self._task.after, self._task.path.parent)
-        if self._verdict is not None and self._verdict.optional is not None:
+        if self._verdict is not None and self._verdict.progress.optional is not None:
             yield verbatim(milestone_text.optional_lines(self._verdict, self._context.columns))
         yield said(self._done_sentence(), "bold")
         yield Group([*self._ways_on(), *self._questions_button()], tight=True)
@@ -215,14 +216,16 @@ class MydbPage(ProjectPage):
         )
 
     def _questions_button(self) -> Iterator[Button]:
-        if self._of.key in MYDB:
+        if self._of.has_file_questions:
             aside = "What if one line were different?"
             yield Button("Three questions about my file", CallPage(self._ask), aside, optional=True)
 
     def _others(self) -> Iterator[Block]:
-        if self._verdict is not None and self._verdict.milestones:
+        if self._verdict is not None and self._verdict.progress.milestones:
             rules = milestone_blocks.rule_list(self._verdict)
-            yield Fold(f"All {len(self._task.required)} milestones", Unfold(MILESTONES_FOLD), [rules])
+            yield Fold(
+                f"All {len(self._task.required_milestones)} milestones", Unfold(MILESTONES_FOLD), [rules]
+            )
         yield from super()._others()
         checks = self._verdict.checks if self._verdict else ()
         if measured := [check.measurement for check in checks if check.passed and check.measurement]:
@@ -242,10 +245,12 @@ class MydbPage(ProjectPage):
         self._context.push(BookPage("task", [*self._letter, back]))
 
     def _hints_page(self) -> HintsPage:
-        if self._verdict is None or (self._checking and self._verdict.current is None):
+        if self._verdict is None or (self._checking and self._verdict.progress.current is None):
             raise UserError("Your file is being checked. Try again in a moment")
         milestone = self._now_checking() or milestone_to_help_with(self._verdict)
-        return HintsPage(self._context, self._mine, self._of, self._task.tips(milestone.name), milestone)
+        return HintsPage(
+            self._context, self._mine, self._of, self._task.milestone_hints(milestone.name), milestone
+        )
 
     def _watch_failure(self) -> None:
         if self._verdict is not None and self._verdict.passed and not self._checking:
@@ -286,7 +291,7 @@ class MydbPage(ProjectPage):
         text, process = text_in(piece), GraderProcess()
         try:
             verdict = await asyncio.to_thread(
-                check_piece, self._of, piece, only=[self._task.bad_day], process=process
+                check_piece, self._of, piece, CheckOptions(only=[self._task.bad_day]), process=process
             )
         except asyncio.CancelledError:
             process.kill()

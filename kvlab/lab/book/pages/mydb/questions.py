@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 
 from msgspec.structs import replace
 
-from kvlab.course.exercise_interface import ProjectExercise
+from kvlab.course.design_exercise import DesignExercise
 from kvlab.course.mydb.mutation.fallback import usual_questions
 from kvlab.course.mydb.mutation.listing import numbered
 from kvlab.course.mydb.mutation.question import (
@@ -36,7 +36,7 @@ class QuestionsPage(BookPage):
     def __init__(
         self,
         context: BookContext,
-        of: ProjectExercise,
+        of: DesignExercise,
         text: str,
         wanted: Wanted,
         watch: Callable[[str, MutantQuestion], None],

@@ -1,0 +1,72 @@
+"""The table of the steps of the reader's database. A new step needs one row here.
+
+It has only what kvlab must know without reading a task, such as when the lab starts.
+"""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import NamedTuple
+
+from kvlab.trace.events import Subject
+
+
+class StepEntry(NamedTuple):
+    """One step. Its file begins as a copy of that of the row before."""
+
+    name: str
+    """Its key, as in `kvlab check mydb-5`. Its task is chapters/mydb/NAME.toml."""
+    solution: str
+    """The name of our file in docs/designs/, which `make generated-reference` writes from source.txt."""
+    check_modules: tuple[str, ...]
+    """The modules in mydb/checks/ that have the functions of its milestones."""
+    picture: Subject = "servers"
+    """The lab's picture that shows what this step adds."""
+    nodes: int = 5
+    finale_button: str = ""
+    """The label of the finale's button that opens it. "": it's the Build of a chapter."""
+    progress_format: int = 5
+    """The first format of kvlab.txt that can name it. A new step takes the next free number."""
+
+    @property
+    def is_optional(self) -> bool:
+        """Return whether it belongs to the finale. Then it's graded only if a teacher names it."""
+        return bool(self.finale_button)
+
+
+GROWS = "mydb-grows"
+"""The step whose checks give the badges on the finale's card."""
+
+STEPS = (
+    StepEntry("mydb-1", "chapter_1", ("hashmap",), nodes=1),
+    StepEntry("mydb-2", "chapter_2", ("cap",), nodes=3),
+    StepEntry("mydb-3", "chapter_3", ("ring",), "ring"),
+    StepEntry("mydb-4", "chapter_4", ("replication",), "ring"),
+    StepEntry("mydb-5", "chapter_5", ("quorum",), "quorum"),
+    StepEntry("mydb-6", "chapter_6", ("clocks", "dots"), "clocks"),
+    StepEntry("mydb-7", "chapter_7", ("gossip",), "gossip"),
+    StepEntry("mydb-8", "chapter_8", ("sloppy", "handoff")),
+    StepEntry("mydb-9", "chapter_9", ("merkle", "repair_traffic", "tree_search"), "trees"),
+    StepEntry(
+        GROWS,
+        "dynamo",
+        ("lifecycle.disk_replacement", "lifecycle.membership", "lifecycle.deletes"),
+        "trees",
+        finale_button="Let Plum grow",
+        progress_format=6,
+    ),
+)
+"""A step's number is its position, from 1. The margins of source.txt and each `until` use that number."""
+
+MYDB_STEPS = tuple(step.name for step in STEPS)
+MYDB = tuple(step.name for step in STEPS if not step.is_optional)
+"""The Build of each chapter, from the first on."""
+OPTIONAL_STEPS = tuple(step.name for step in STEPS if step.is_optional)
+SOLUTION_NAMES = ("chapter_0", *(step.solution for step in STEPS))
+"""Our file after each step, by the step's number. Number 0 is the empty class."""
+
+
+def step_of_file(path: Path | str) -> StepEntry | None:
+    """Return the step that a file such as mydb_5.py is named after, or None for any other design."""
+    name = Path(path).stem.replace("_", "-")
+    return next((step for step in STEPS if step.name == name), None)

@@ -1,0 +1,220 @@
+"""MydbStep: the exercise in which the reader adds one chapter's idea to their own database."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+from functools import cache
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from msgspec.structs import asdict, replace
+
+from kvlab.course.design_exercise import DesignExercise
+from kvlab.course.engine.check_parts import Part, result_of_check
+from kvlab.course.exercise_interface import ExerciseHint, Milestone
+from kvlab.course.mydb import check_thresholds
+from kvlab.course.mydb.general_rules import general_rule
+from kvlab.course.mydb.milestones import advance_checkpoint, progress_from
+from kvlab.course.mydb.registry import MYDB, MYDB_STEPS, SOLUTION_NAMES, STEPS
+from kvlab.course.mydb.solutions import hint_with_our_lines
+from kvlab.course.mydb.task import EARLIER, TIMEOUT_MS, StepCheck, read_task_file
+from kvlab.course.verdict import Check, Checkpoint, MydbVerdict, Verdict
+from kvlab.design.examples import example
+from kvlab.explain.violation import Violation
+from kvlab.promises import Fault
+from kvlab.script.find_demos import chapters_folder
+from kvlab.stage import Stage
+
+if TYPE_CHECKING:
+    from kvlab.course.engine.harness import CheckRun
+
+STEP_BUDGET = 100_000_000
+"""The most steps of the reader's code in a part of a run. Only its error names the number."""
+FIRST_WITH_A_RING = 3
+"""The chapter."""
+
+_TIMES = f"A message takes about 2 ms. A call waits {TIMEOUT_MS} ms, and a customer {4 * TIMEOUT_MS} ms."
+
+
+class MydbStep(DesignExercise, frozen=True, kw_only=True):
+    """One step of the reader's database. Its starter is our solution of the step before."""
+
+    number: int
+    """Its position among all steps, from 1."""
+    chapter: int
+    """The chapter that it belongs to. The optional steps belong to the last one."""
+    optional: bool
+    starter_file: Path
+    checks: tuple[StepCheck, ...]
+    milestones: tuple[Milestone, ...]
+    earlier: tuple[tuple[int, Milestone], ...]
+    """The milestones of earlier steps that the file must still pass, each with the number of its step."""
+    bad_day: str
+    """The name of the check whose first run is the chapter's bad day."""
+    extra_faults: tuple[Fault, ...]
+    """The faults that its milestones cause, besides those of its fuzzer. Its promises hold under them too."""
+
+    verdict_type = MydbVerdict
+    starts_as_copy = reports_situation = True
+
+    @property
+    def label(self) -> str:
+        return self.name
+
+    @property
+    def place(self) -> str:
+        return f"mydb/{self.name}"
+
+    @property
+    def previous(self) -> MydbStep | None:
+        return mydb(self.number - 1) if self.number > 1 else None
+
+    @property
+    def solution_file(self) -> Path:
+        return example(SOLUTION_NAMES[self.number])
+
+    @property
+    def build_chapter(self) -> int | None:
+        return None if self.optional else self.chapter
+
+    @property
+    def has_file_questions(self) -> bool:
+        return not self.optional
+
+    @property
+    def extra_files(self) -> list[Path]:
+        """Return the shop that the finale runs on the last files."""
+        shop = chapters_folder().parent / "docs" / "examples" / "shop.py"
+        return [shop] if self.chapter == len(MYDB) else []
+
+    @property
+    def example_test(self) -> Path | None:
+        path = self.path.with_name(self.tests)
+        return path if path.is_file() else None
+
+    @property
+    def hints(self) -> list[ExerciseHint]:
+        return [hint for milestone in self.milestones for hint in self.milestone_hints(milestone.name)]
+
+    def milestone_hints(self, name: str) -> list[ExerciseHint]:
+        """Return the tips of the milestone with this name, the smallest first. The last has our lines."""
+        milestone = self.milestone(name)
+        our_lines = hint_with_our_lines(self.number, self.milestones.index(milestone), milestone.lines)
+        return [*super().milestone_hints(name), our_lines]
+
+    def check_of(self, milestone: Milestone) -> StepCheck:
+        """Return the check that a milestone is a part of. That of an optional one has no name."""
+        if not milestone.check:
+            return StepCheck("", milestone.rule)
+        return self.checks[self.check_names.index(milestone.check)]
+
+    def repeated_in(self, later_number: int) -> list[Milestone]:
+        """Return its milestones that the file of the step with this number must still pass."""
+        return [one for one in self.milestones if later_number <= (one.until or self.check_of(one).until)]
+
+    # -- its checks. They import late, because most commands only list exercises, and need no simulator
+
+    def check_parts(self, only: Collection[str] | None = None) -> list[Part]:
+        parts = [part for milestone in self.milestones for part in self._parts_of(milestone)]
+        if only is None:
+            return parts
+        return [part for name in self.check_names if name in only for part in parts if part.check == name]
+
+    def _parts_of(self, milestone: Milestone) -> Iterator[Part]:
+        """Yield one part for each seed of the fuzzer, or for each repeated milestone, or else just one."""
+        from kvlab.fuzz.search import runs_per_seed
+
+        names, check = (milestone.check, milestone.name, milestone.rule), self.check_of(milestone)
+        if check.trial == "random":
+            for index in range(check.seeds):
+                yield Part(*names, index, runs_per_seed(self.nodes), is_own=False)
+        elif milestone.name == EARLIER:
+            # Chapter 4 repeats only two short ones, in the middle of its own.
+            required = self.required_milestones
+            is_own = any(later.example for later in required[required.index(milestone) :])
+            for index in range(len(self.earlier)):
+                yield Part(*names, index, is_own=is_own, unit="earlier milestones")
+        else:
+            yield Part(*names, is_own=bool(milestone.check))
+
+    def import_checks(self) -> None:
+        from kvlab.course.mydb import checks
+
+        for number in range(1, self.number + 1):
+            checks.modules_of(number)
+
+    def run_part(self, part: Part, check_run: CheckRun) -> None:
+        from kvlab.course.mydb import checks
+        from kvlab.course.mydb.harness import Harness
+
+        harness, check = Harness(check_run, self.chapter), self.check_of(self.milestone(part.milestone))
+        try:
+            if check.trial == "random":
+                checks.run_fuzzer(harness, check, part.index)
+            elif part.milestone == EARLIER:
+                checks.repeat_milestone(harness, *self.earlier[part.index])
+            else:
+                checks.run_milestone(harness, self.number, part.milestone)
+        finally:
+            check_run.measurement = harness.measurement
+        if part.check == self.bad_day:
+            check_run.demo = harness.first_run
+
+    def stage_to_check(self, declared: Stage, piece: Path) -> Stage:
+        """Return the declaration without what isn't asked for. The file may still lack what is."""
+        not_asked = ("conditions",) if self.deletes else ("deletes", "conditions")
+        stage = replace(declared, features=tuple(one for one in declared.features if one not in not_asked))
+        if self.chapter < FIRST_WITH_A_RING and not declared.places:
+            return replace(stage, replicas_min=self.nodes)  # so no checker advises @kvlab.replicas
+        return stage
+
+    def general_rule(self, violation: Violation) -> str:
+        return general_rule(violation, self.chapter, has_siblings=self.has_siblings)
+
+    def with_results(self, verdict: Verdict, results: Sequence[Check], only: Collection[str]) -> Verdict:
+        checks = [result_of_check(check, results) for check in self.checks if check.name in only or not only]
+        verdict = replace(verdict, checks=tuple(checks))
+        return verdict if only else replace(verdict, progress=progress_from(results))
+
+    def with_checkpoint(
+        self, verdict: Verdict, before: Checkpoint | None, text: str, previous_text: str
+    ) -> Verdict:
+        progress = replace(verdict.progress, checkpoint=None, is_begun=True)
+        if before is not None and progress.milestones:
+            began_as = previous_text or self.starter_text
+            progress = advance_checkpoint(progress, self.milestones, before, text, began_as)
+        return replace(verdict, progress=progress)
+
+
+@cache
+def mydb(number: int) -> MydbStep:
+    """Read the step with this number: 1 to 9 for those of the chapters, and then the optional ones."""
+    entry, chapter = STEPS[number - 1], min(number, len(MYDB))
+    path = chapters_folder() / "mydb" / f"{entry.name}.toml"
+    task, starter = read_task_file(path), example(SOLUTION_NAMES[number - 1])
+    fields = asdict(task) | {"letter": task.letter.strip(), "after": task.after.strip()}
+    fine_print = ["**The fine print.**", _TIMES if entry.nodes > 1 else "", fields.pop("limits")]
+    return MydbStep(
+        **fields,
+        number=number,
+        chapter=chapter,
+        chapters=(chapter,),
+        optional=entry.is_optional,
+        earlier=tuple((step, one) for step in range(1, number) for one in mydb(step).repeated_in(number)),
+        piece=f"{entry.name.replace('-', '_')}.py",
+        path=path,
+        starter_file=starter,
+        starter_text=starter.read_text(encoding="utf-8"),
+        fine_print=" ".join(filter(None, fine_print)),
+        nodes=entry.nodes,
+        replicas=1,
+        recover_s=0,
+        answer_ms=check_thresholds.QUICK_MS,
+        timeout_ms=TIMEOUT_MS,
+        steps=STEP_BUDGET,
+    )
+
+
+def mydb_step(name: str) -> MydbStep:
+    """Return the step with this name, such as "mydb-5"."""
+    return mydb(MYDB_STEPS.index(name) + 1)

@@ -1,0 +1,142 @@
+"""A grader's process: it reads one Job from stdin, checks its files, and writes down the verdicts.
+
+    python -c "from kvlab.course.runner import grader_main; grader_main.main()" < JOB
+
+child_process.py starts it. It imports the checker of a design only if it gets one.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import faulthandler
+import gc
+import importlib
+import math
+import os
+import resource
+import select
+import signal
+import sys
+import tempfile
+import time
+import traceback
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import msgspec
+
+from kvlab.course import checking
+from kvlab.course.catalog import find_design_exercise, find_exercise
+from kvlab.course.design_exercise import DesignExercise
+from kvlab.course.exercise_interface import Exercise
+from kvlab.course.mydb.step import mydb, mydb_step
+from kvlab.course.pieces import loader
+from kvlab.course.pieces.piece import Piece
+from kvlab.course.runner.answer_file import Answer
+from kvlab.course.runner.job import CheckOptions, Job
+from kvlab.course.runner.piece_checker import PieceChecker
+from kvlab.course.verdict import Ending, Key, PartResults, Verdict
+from kvlab.script.debugger import design_breakpoints
+from kvlab.text.textfile import read_text
+
+FILE_BYTES_MAX = 64 * 1024 * 1024
+"""The most bytes in the answer, and in what the reader's code writes to stderr."""
+
+
+def main(ahead_of: Key | None = None) -> None:
+    """Wait for a job, do it, and exit. While waiting, load what the checks of this exercise need."""
+    sys.unraisablehook = lambda _: None  # after a simulation, unfinished coroutines are normal
+    signal.signal(signal.SIGALRM, signal.SIG_IGN)  # turns off the simulator's guard. Ours counts CPU time
+    if ahead_of is not None and not select.select([sys.stdin], [], [], 0)[0]:  # the job may be there already
+        _warm_up(find_exercise(ahead_of))
+    gc.freeze()
+    gc.enable()
+    code = 0
+    try:
+        if text := sys.stdin.buffer.read():  # nothing: the program that started us has ended
+            _run_job(msgspec.json.decode(text, type=Job))
+    except MemoryError:
+        code = Ending.MEMORY
+    except Exception:
+        traceback.print_exc(file=sys.__stderr__)
+        code = Ending.BUG
+    os._exit(code)  # at once, so the exit handlers of the reader's code don't run
+
+
+def check_in_process(
+    exercise: Exercise,
+    piece: Path,
+    options: CheckOptions,
+    known: PartResults | None = None,
+    on_answer: Callable[[Answer], object] = lambda _: None,
+) -> Verdict:
+    """Check a file in this process. `on_answer` gets a design's status, and with `known` its new results."""
+    if isinstance(exercise, Piece):
+        return PieceChecker(exercise, piece, options).verdict()
+    from kvlab.course.runner.project_checker import DesignChecker
+
+    assert isinstance(exercise, DesignExercise)
+    checker = DesignChecker(exercise, piece, options, on_status=lambda now: on_answer(Answer(status=now)))
+    if known is not None:
+        checker.on_result = lambda part, result: on_answer(Answer(results={part: result}))
+    return checker.verdict(known)
+
+
+def _warm_up(exercise: Exercise) -> None:
+    """Run a short check on our own code, so that the real job waits for no import."""
+    if isinstance(exercise, Piece):
+        checking.play(f"cluster stage={exercise.number}\nput k v")  # the first cluster is three times as slow
+        importlib.import_module("kvlab.course.pieces.host")
+        loader.all_own_code(exercise.number, {exercise.number: exercise.starter})
+        check_in_process(exercise, exercise.starter, CheckOptions(only=exercise.check_names[:1]))
+    else:
+        importlib.import_module("kvlab.course.engine.worker_pool")
+        find_design_exercise(str(exercise.found_by)).import_checks()
+        step = mydb(2)  # its starter fails at once, so this also loads what a trace needs
+        check_in_process(step, step.starter_file, CheckOptions(run_all=False, restricted=False))
+
+
+def _run_job(job: Job) -> None:
+    """Limit this process, and write the answer for each of the job's files."""
+    _set_limits(job)
+    exercise = find_exercise(job.exercise)
+    if exercise.is_design:
+        signal.signal(signal.SIGALRM, signal.SIG_DFL)  # the guard of a replay would need a thread
+        tempfile.tempdir = job.folder  # so a kill leaves no file behind
+    with Path(job.folder, "answer").open("wb") as file:
+
+        def write(answer: Answer) -> None:
+            file.write(answer.line(job.secret))
+            file.flush()
+
+        for path, options in job.files.items():
+            importlib.invalidate_caches()
+            with (
+                design_breakpoints(lambda _: None) if options.skips_breakpoints else contextlib.nullcontext()
+            ):
+                if job.questions is None:
+                    write(Answer(check_in_process(exercise, Path(path), options, job.known, write)))
+                else:
+                    from kvlab.course.mydb.mutation.search import questions_about
+
+                    step, text = mydb_step(str(exercise.key)), read_text(Path(path))
+                    write(Answer(questions=questions_about(step, text, job.questions)))
+
+
+def _set_limits(job: Job) -> None:
+    """Limit this process's time, memory and files. When its time is up, it notes where the code was."""
+    where: Any = Path(job.folder, "traceback").open("w")  # noqa: SIM115  # stays open until the time is up
+    faulthandler.register(signal.SIGXCPU, where, chain=True)
+    faulthandler.dump_traceback_later(job.wait_s, exit=True, file=where)
+    memory_mb = max((options.memory_mb for options in job.files.values()), default=0)
+    memory = memory_mb * 1024 * 1024 or resource.RLIM_INFINITY
+    cpu_s = math.ceil(time.process_time() + job.limit_s)
+    for what, soft, hard in (
+        (resource.RLIMIT_FSIZE, FILE_BYTES_MAX, FILE_BYTES_MAX),  # an endless print must not fill the disk
+        (resource.RLIMIT_AS, memory, memory),  # macOS ignores it
+        (resource.RLIMIT_CPU, cpu_s, cpu_s + 5),
+        (resource.RLIMIT_CORE, 0, 0),
+    ):
+        with contextlib.suppress(ValueError, OSError):
+            resource.setrlimit(what, (soft, hard))
