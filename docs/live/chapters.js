@@ -23,6 +23,8 @@ export const CASES = ["stale-cache", "all-gone", "moving-day", "two-disks", "nev
 
 export const MYDB = ["mydb-1", "mydb-2", "mydb-3", "mydb-4", "mydb-5", "mydb-6", "mydb-7", "mydb-8", "mydb-9"]; // from chapters/mydb
 
-export const GROWS = "mydb-grows"; // the same: the finale's optional step
+export const ABOUT_OPTIONAL = {"mydb-grows": {"finaleButton": "Let Plum grow", "progressFormat": 6}}; // from kvlab/course/mydb/registry.py
 
-export const MYDB_STEPS = [...MYDB, GROWS]; // all files of the reader's database
+export const OPTIONAL_STEPS = Object.keys(ABOUT_OPTIONAL); // the finale's steps, in their order
+
+export const MYDB_STEPS = [...MYDB, ...OPTIONAL_STEPS]; // all files of the reader's database

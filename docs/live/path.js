@@ -1,6 +1,6 @@
 // Where the reader is, and what comes next. It follows `way` in kvlab/course/curriculum.py, whose steps are in stops.js.
 // tests/site/test_navigation.py compares the two.
-import { GROWS, MYDB } from "./chapters.js";
+import { MYDB, OPTIONAL_STEPS } from "./chapters.js";
 import { PATH, WORDS } from "./stops.js";
 import { notePlace, progress } from "./work.js";
 
@@ -17,7 +17,7 @@ export const isStopDone = (stop, lines = progress()) => stop.marks.some((mark) =
 export function stopOf(line, lines = progress()) {
   const [key, word, ...rest] = line.split(" ");
   if (word === "at") return PATH.find((stop) => String(stop.chapter) === key && stop.at === rest.join(" "));
-  if (key === GROWS) return word === "build" ? FINALE : undefined;
+  if (OPTIONAL_STEPS.includes(key)) return word === "build" ? FINALE : undefined;
   if (MYDB.includes(key)) return WORDS[word] === "Build" ? buildOf(MYDB.indexOf(key) + 1) : undefined;
   const isMeant = (stop) => stop.key === key && (stop.step === "Repair" || stop.step === WORDS[word]);
   const isReached = (stop) => !stop.againAfter || has(lines, `${stop.chapter} at ${stop.at}`) || isStopDone(buildOf(stop.againAfter), lines);

@@ -9,6 +9,7 @@ from playwright.sync_api import expect
 
 from kvlab.course.catalog import our_cases
 from kvlab.course.curriculum import FINALE, Step, Stop, path, way
+from kvlab.course.mydb.registry import OPTIONAL_STEPS
 from kvlab.course.mydb.step import mydb
 from kvlab.course.progress.file import done_in
 from kvlab.course.workspace_zip import unpack
@@ -71,6 +72,7 @@ def test_site_and_python_find_the_same_way(phone):
             for word in ("break", "build")
         ),
         *(f"mydb-{number} {word}" for number in (1, 2, 9) for word in ("build", "hint", "from")),
+        *(f"{name} {word}" for name in OPTIONAL_STEPS for word in ("build", "hint")),
         *("9 finale", "9 at finale", "build with pieces"),
         *("1 at repair again", "1 at repair", "2 at build", "9 at learn", "3 at nowhere"),
     ]

@@ -1,5 +1,5 @@
 // "Download my work": a zip with all that the reader wrote, laid out as a workspace. And why they need one.
-import { CASES, GROWS, MYDB, MYDB_STEPS, PROJECTS } from "../chapters.js";
+import { ABOUT_OPTIONAL, CASES, MYDB, MYDB_STEPS, OPTIONAL_STEPS, PROJECTS } from "../chapters.js";
 import { ownFile } from "../mydb.js";
 import { CHAPTERS, DESIGNS, designOf, earlier, kept, progress } from "../work.js";
 import { zip } from "./zip.js";
@@ -28,7 +28,7 @@ function files() {
       add(key, "scenario", `${home}/${folder}/break.scenario`);
     }
   }
-  for (const key of MYDB_STEPS) add(key, "text", `mydb/${key}/${key.replace("-", "_")}.py`);
+  for (const key of MYDB_STEPS) add(key, "text", `mydb/${key}/${key.replaceAll("-", "_")}.py`);
   for (const key of DESIGNS) add(key, "text", `workbench/${designOf(key)}.py`);
   return found;
 }
@@ -36,7 +36,8 @@ function files() {
 /** Return the line with the format of the progress, if it needs one: see kvlab/course/progress/file.py. */
 function format() {
   const has = (names) => progress().some((line) => names.includes(line.split(" ")[0]));
-  if (has([GROWS])) return ["format 6"];
+  const ofOptionalSteps = OPTIONAL_STEPS.filter((key) => has([key])).map((key) => ABOUT_OPTIONAL[key].progressFormat);
+  if (ofOptionalSteps.length) return [`format ${Math.max(...ofOptionalSteps)}`];
   if (has([...MYDB, "build"]) || progress().some((line) => line.split(" ").includes("finale"))) return ["format 5"];
   if (progress().some((line) => ["learn", "at"].includes(line.split(" ")[1]))) return ["format 4"];
   if (has(CASES)) return ["format 3"];

@@ -1,5 +1,5 @@
 // Opens the exercise that the page's address names.
-import { CASES, GROWS, MYDB, PROJECTS } from "../chapters.js";
+import { CASES, MYDB, OPTIONAL_STEPS, PROJECTS } from "../chapters.js";
 import { way } from "../path.js";
 import { buildKey } from "../track.js";
 import { EXERCISES } from "../work.js";
@@ -16,7 +16,7 @@ function keyInAddress() {
 }
 
 function kindOf(key) {
-  if (key === GROWS) return OptionalExercise;
+  if (OPTIONAL_STEPS.includes(key)) return OptionalExercise;
   if (MYDB.includes(key)) return MydbExercise;
   if (CASES.includes(key)) return CaseExercise;
   return PROJECTS.includes(key) ? ProjectExercise : PieceExercise;

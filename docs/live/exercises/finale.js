@@ -6,10 +6,10 @@ import "./own-cluster.js";
 import { BadDays } from "./bad-days.js";
 import { drawCard } from "./card.js";
 import { cardOf, dropCard, hasCard, isCardSaved, keepCard } from "./stored-card.js";
-import { GROWS, MYDB_STEPS } from "../chapters.js";
+import { ABOUT_OPTIONAL, OPTIONAL_STEPS } from "../chapters.js";
 import { Engine } from "../engine/engine.js";
 import { element } from "../game/elements.js";
-import { ownFile } from "../mydb.js";
+import { newestFile } from "../mydb.js";
 import { megabytes } from "../text.js";
 import { buildKey, track } from "../track.js";
 import { link } from "../ways.js";
@@ -19,9 +19,6 @@ const CHAPTER = 9, EDITOR = `../exercises/?chapter=${buildKey(CHAPTER)}`;
 const STOPPED = "You stopped it.";
 const FOUND = "The fuzzer has found a bad day that your database doesn't survive.";
 const place = (name) => document.querySelector(`[data-finale=${name}]`);
-
-/** Return the reader's newest finished file, as `newest_step` in kvlab/course/finale does. */
-const newestFile = () => (isDone(GROWS, "build") && ownFile(MYDB_STEPS.length)) || ownFile(CHAPTER);
 
 /** Return what the reader has built: the `text` and `key` of that file, their `pieces`, or nothing. Of both, their track decides. */
 function built() {
@@ -160,15 +157,18 @@ async function openShop({ ask, say, room, engine, name, mine }) {
   room.append(picture);
 }
 
-/** Offer the optional step. It's the main action until it has passed, or the reader has gone on without it. */
-function offerToGrow() {
-  const hasPassed = isDone(GROWS, "build"), isNext = !hasPassed && !isDone(CHAPTER, "finale") && track() === "mydb";
-  const open = link(`exercises/?chapter=${GROWS}`, isNext ? "kv-main" : "kv-reset", "Let Plum grow");
-  place("grows").classList.add("kv-ways");
-  place("grows").replaceChildren(open, hasPassed ? "✓ Your file has passed." : "");
+/** Offer the optional steps. The first that hasn't passed is the main action, unless the reader has gone on without it. */
+function offerOptionalSteps() {
+  const isBuilding = !isDone(CHAPTER, "finale") && track() === "mydb";
+  const next = isBuilding && OPTIONAL_STEPS.find((key) => !isDone(key, "build"));
+  const rows = OPTIONAL_STEPS.map((key) => {
+    const open = link(`exercises/?chapter=${key}`, key === next ? "kv-main" : "kv-reset", ABOUT_OPTIONAL[key].finaleButton);
+    return element("div", "kv-ways", open, isDone(key, "build") ? "✓ Your file has passed." : "");
+  });
+  place("grows").replaceChildren(...rows);
 }
 
-keepCurrent(offerToGrow);
+keepCurrent(offerOptionalSteps);
 const mine = built();
 if (ownCode(CHAPTER)) document.querySelector("[data-parts]").closest("details").open = true;
 if (mine) {

@@ -1,8 +1,8 @@
 // <kv-exercise> for one chapter of the reader's own database, such as mydb-5.
-import { MYDB_STEPS } from "../chapters.js";
+import { MYDB, MYDB_STEPS } from "../chapters.js";
 import { drawMeasurement } from "../figures/measurement.js";
 import { element } from "../game/elements.js";
-import { originOf, ownFile } from "../mydb.js";
+import { originOf, ownFile, stepName } from "../mydb.js";
 import { marked } from "../text.js";
 import { keepDefaultTrack } from "../track.js";
 import { link } from "../ways.js";
@@ -203,7 +203,7 @@ export class MydbExercise extends DesignExercise {
     const origin = this.shownOrigin;
     const line = this.$(".kv-origin");
     const offer = (whose, isOurs) =>
-      button("kv-quiet", `Begin with ${whose} file of chapter ${before}`, () => this.startOver(isOurs));
+      button("kv-quiet", `Begin with ${whose} file of ${stepName(before)}`, () => this.startOver(isOurs));
     line.hidden = !before;
     line.replaceChildren(this.originInWords(origin, own));
     if (own && (origin?.isOurs || own.text !== origin?.text)) line.append(" ", offer("my", false));
@@ -211,8 +211,8 @@ export class MydbExercise extends DesignExercise {
   }
 
   originInWords(origin, own) {
-    if (!origin) return `This is your file of ${this.words.file ?? `chapter ${this.number}`}.`;
-    const copy = `You ${ownFile(this.number) ? "began" : "begin"} with a copy of ${origin.isOurs ? "kvlab's" : "your"} file of chapter ${this.number - 1}`;
+    if (!origin) return `This is your file of ${stepName(this.number)}.`;
+    const copy = `You ${ownFile(this.number) ? "began" : "begin"} with a copy of ${origin.isOurs ? "kvlab's" : "your"} file of ${stepName(this.number - 1)}`;
     if (origin.isOurs) return own ? `${copy}.` : `${copy}, because yours isn't in this browser.`;
     if (own?.text !== origin.text) return `${copy}, which has changed since.`;
     if (hasChangedSincePass(own.key)) return `${copy}, which you changed after it had passed.`;
@@ -224,7 +224,7 @@ export class MydbExercise extends DesignExercise {
     const what =
       this.number === 1
         ? "the empty class"
-        : `a copy of ${origin.isOurs ? "kvlab's" : "your"} file of chapter ${this.number - 1}`;
+        : `a copy of ${origin.isOurs ? "kvlab's" : "your"} file of ${stepName(this.number - 1)}`;
     const question = `Do you want to begin again with ${what}? You can bring your code back afterwards.`;
     if (ownFile(this.number) && !(await this.confirm(question, "Start over"))) return;
     const onlyACopy = ownFile(this.number) ? undefined : kept(this.chapter).text;
@@ -363,7 +363,7 @@ export class MydbExercise extends DesignExercise {
     const optional = this.about.milestones[verdict.milestone.reached];
     if (optional) this.$(".kv-after").append(drawNext(optional, verdict.milestone));
     else this.tips.button.disabled = true;
-    if (this.number < MYDB_STEPS.length) this.$(".kv-after").append(this.questionsButton(text));
+    if (MYDB.includes(this.chapter)) this.$(".kv-after").append(this.questionsButton(text));
     if (!verdict.survived) return;
     this.$(".kv-room").prepend(this.dayButton("Watch it survive the bad day", text, verdict));
   }

@@ -1,11 +1,12 @@
-// <kv-exercise> for the finale's optional step, mydb-grows. It's no step of the path, and leads back to the finale.
+// <kv-exercise> for an optional step, such as mydb-grows. It's no step of the path, and leads back to the finale.
 import { element } from "../game/elements.js";
+import { newestFile } from "../mydb.js";
 import { link } from "../ways.js";
 import { MydbExercise } from "./mydb-exercise.js";
 
 export class OptionalExercise extends MydbExercise {
   isFurther = true;
-  words = { file: "the finale", day: "first bad day", back: "Back to the finale" };
+  words = { day: "first bad day", back: "Back to the finale" };
 
   get labAddress() {
     return `try/?mydb=${this.chapter}`;
@@ -14,7 +15,9 @@ export class OptionalExercise extends MydbExercise {
   addLinksToParts() {} // no piece belongs to it
 
   waysOn() {
+    const newest = newestFile();
     const said = element("b", "", "From now on, the finale runs this file.");
+    if (newest?.chapter > this.number) said.textContent = `The finale runs your file of ${newest.key}.`;
     return [said, link(`${this.stop.address}#1-let-the-fuzzer-attack-it`, "kv-main", "Next: The fuzzer")];
   }
 }

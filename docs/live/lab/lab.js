@@ -1,8 +1,8 @@
 // <kv-lab>: the whole lab in a terminal on the page. It's the same program as `kvlab lab N`, on the simulator.
 import { startWorker } from "../engine/start-worker.js";
 import { buildKey } from "../track.js";
-import { GROWS, MYDB, MYDB_STEPS } from "../chapters.js";
-import { ownFile } from "../mydb.js";
+import { MYDB, MYDB_STEPS, OPTIONAL_STEPS } from "../chapters.js";
+import { ownFile, stepName } from "../mydb.js";
 import { stopsOf } from "../path.js";
 import { megabytes } from "../text.js";
 import { link } from "../ways.js";
@@ -13,11 +13,11 @@ const TAPS = { "Next step": "\r", "Write": "w", "Read": "g", "Stop time": " " };
 const WIDE_ENOUGH = matchMedia("(min-width: 560px)"); // for the 60 columns that the lab needs. lab.css has it too
 
 const inWords = (code) =>
-  code.mydb ? `All servers run <a href="../exercises/?chapter=${code.mydb.key}">your file of ${code.mydb.key === GROWS ? "the finale" : `chapter ${code.mydb.chapter}`}</a>.` : whose(code);
+  code.mydb ? `All servers run <a href="../exercises/?chapter=${code.mydb.key}">your file of ${stepName(code.mydb.chapter)}</a>.` : whose(code);
 
 /** Return the reader's code for this stage, or null: their own database, or their pieces in ours. The address may say which. */
 function codeFor(stage, asked) {
-  const step = MYDB_STEPS.indexOf(asked.get("mydb") === GROWS ? GROWS : MYDB[stage - 1]) + 1;
+  const step = MYDB_STEPS.indexOf(OPTIONAL_STEPS.includes(asked.get("mydb")) ? asked.get("mydb") : MYDB[stage - 1]) + 1;
   const mydb = ownFile(step) ? { mydb: ownFile(step) } : null;
   if (asked.has("mydb")) return mydb;
   const wantsPieces = asked.has("mine") || buildKey(stage) === stage;
@@ -113,7 +113,7 @@ const place = document.querySelector("[data-lab]");
 if (place) {
   const lab = document.createElement("kv-lab");
   const asked = new URLSearchParams(location.search);
-  lab.stage = asked.get("mydb") === GROWS ? MYDB.length : Number(asked.get("mydb") ?? asked.get("stage")) || 8;
+  lab.stage = OPTIONAL_STEPS.includes(asked.get("mydb")) ? MYDB.length : Number(asked.get("mydb") ?? asked.get("stage")) || 8;
   lab.mine = asked.has("mine") || asked.has("mydb");
   lab.code = codeFor(lab.stage, asked);
   if (WIDE_ENOUGH.matches) place.replaceChildren(lab);

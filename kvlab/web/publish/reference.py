@@ -21,7 +21,7 @@ from kvlab.course import workspace_zip
 from kvlab.course.catalog import our_cases, our_projects
 from kvlab.course.chapters import chapters
 from kvlab.course.engine.requirements import STRETCHES
-from kvlab.course.mydb.registry import GROWS, MYDB, SOLUTION_NAMES
+from kvlab.course.mydb.registry import MYDB, SOLUTION_NAMES, STEPS
 from kvlab.course.mydb.step import STEP_BUDGET
 from kvlab.debugger import recorded_run
 from kvlab.design import node_host, rpc, tasks
@@ -521,8 +521,14 @@ def chapters_script() -> Iterator[str]:
     yield f"export const PROJECTS = {json.dumps(list(our_projects()))}; // from chapters/projects"
     yield f"export const CASES = {json.dumps(list(our_cases()))}; // from chapters/cases"
     yield f"export const MYDB = {json.dumps(MYDB)}; // from chapters/mydb"
-    yield f"export const GROWS = {json.dumps(GROWS)}; // the same: the finale's optional step"
-    yield "export const MYDB_STEPS = [...MYDB, GROWS]; // all files of the reader's database"
+    optional = {
+        step.name: {"finaleButton": step.finale_button, "progressFormat": step.progress_format}
+        for step in STEPS
+        if step.is_optional
+    }
+    yield f"export const ABOUT_OPTIONAL = {json.dumps(optional)}; // from kvlab/course/mydb/registry.py"
+    yield "export const OPTIONAL_STEPS = Object.keys(ABOUT_OPTIONAL); // the finale's steps, in their order"
+    yield "export const MYDB_STEPS = [...MYDB, ...OPTIONAL_STEPS]; // all files of the reader's database"
 
 
 def letter(name: str) -> Iterator[str]:
