@@ -39,5 +39,5 @@ def _save(watcher: PieceWatcher, text: str) -> float:
     verdict = watcher.check()
     took = time.monotonic() - started
     if verdict is None or not verdict.passed:
-        raise RuntimeError(f"the solution of {watcher.chapter.label} doesn't pass")
+        raise RuntimeError(f"the solution of {watcher.exercise.label} doesn't pass")
     return took

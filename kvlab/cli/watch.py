@@ -285,7 +285,7 @@ def _watch(watcher: PieceWatcher) -> Stop | None:
         if missing and not was_missing:
             say(
                 f"{short_path(watcher.piece)} isn't there. Put it back, or type `kvlab reset "
-                f"{watcher.chapter.key}` in another terminal. To quit, press q"
+                f"{watcher.exercise.key}` in another terminal. To quit, press q"
             )
         if watcher.saved():
             if watcher.checked_state is not None:
@@ -309,7 +309,7 @@ def _watch(watcher: PieceWatcher) -> Stop | None:
         elif key == "p":
             from kvlab.cli.play_level import play_verdict  # a check doesn't wait for the game's imports
 
-            play_verdict(watcher.chapter, watcher.workspace, now.verdict, plain=False, ascii_only=False)
+            play_verdict(watcher.exercise, watcher.workspace, now.verdict, plain=False, ascii_only=False)
             _show(now, watcher.piece)
         elif key == "t" and (task := now.chapter.task_markdown()):
             from kvlab.cli.terminal.pager import show_markdown  # a check doesn't wait for rich
@@ -349,7 +349,7 @@ class _WhileChecking(contextlib.ExitStack):
     def __init__(self, watcher: PieceWatcher) -> None:
         super().__init__()
         footer = "New code starts it over, but a comment doesn't. To quit, press q."
-        self._show_status = self.enter_context(check_status.showing_progress(watcher.chapter, footer=footer))
+        self._show_status = self.enter_context(check_status.showing_progress(watcher.exercise, footer=footer))
         self._watcher, self.shows_a_tip = watcher, False
         self._early: Progress | None = None
 
@@ -357,7 +357,7 @@ class _WhileChecking(contextlib.ExitStack):
         watcher, key = self._watcher, keyboard.peek()
         if key in ("q", keyboard.END):
             watcher.close()
-        elif status.verdict is None or not check_status.is_shown(watcher.chapter):
+        elif status.verdict is None or not check_status.is_shown(watcher.exercise):
             self._show_status(status)
         elif self._early is None:
             self._early = replace(_progress(watcher, status.verdict), is_tracing=True)
@@ -373,7 +373,7 @@ def _checked(
     watcher: PieceWatcher, *, whole: bool = False, caching: Caching = Caching.REUSE
 ) -> Progress | None:
     """Check the piece, and show the verdict. None: the file has changed in the meantime."""
-    of = watcher.chapter
+    of = watcher.exercise
 
     if check_status.is_shown(of):
         click.clear()  # so you don't take the last verdict for that of this save
@@ -396,7 +396,7 @@ def _checked(
 
 
 def _progress(watcher: PieceWatcher, verdict: Verdict) -> Progress:
-    mine, of = watcher.workspace, watcher.chapter
+    mine, of = watcher.workspace, watcher.exercise
     you = Reader(mine)
     here = stop_of(of.key, "build", you.noted)
     way = None if here is None else replace(you.way(here), is_done=verdict.passed)

@@ -19,35 +19,35 @@ from kvlab.course.workspace import Workspace
 CACHE = ".kvlab-cache"
 
 
-def load(mine: Workspace | None, of: Exercise) -> Checkpoint | None:
+def load(workspace: Workspace | None, exercise: Exercise) -> Checkpoint | None:
     """Return the checkpoint of a step, which is empty at first. None: this exercise can't have one."""
-    if mine is None or not of.milestones:
+    if workspace is None or not exercise.milestones:
         return None
     try:
-        return Checkpoint.from_json(_path(mine, of).read_bytes())
+        return Checkpoint.from_json(_path(workspace, exercise).read_bytes())
     except OSError:
         return Checkpoint()
 
 
-def save(mine: Workspace, of: Exercise, verdict: Verdict) -> None:
+def save(workspace: Workspace, exercise: Exercise, verdict: Verdict) -> None:
     """Keep the checkpoint that this verdict has brought."""
-    if verdict.progress.checkpoint is not None and verdict.progress.checkpoint != load(mine, of):
-        _write(mine, of, verdict.progress.checkpoint)
+    if verdict.progress.checkpoint is not None and verdict.progress.checkpoint != load(workspace, exercise):
+        _write(workspace, exercise, verdict.progress.checkpoint)
 
 
-def save_early(mine: Workspace, of: Exercise, status: CheckStatus, text: str) -> None:
+def save_early(workspace: Workspace, exercise: Exercise, status: CheckStatus, text: str) -> None:
     """Keep what the screen has already said about this text. A new save may end its checks at any moment."""
     if status.verdict is not None:
         if status.verdict.is_grade:
-            save(mine, of, status.verdict)
-    elif status.has_passed_its_own and (before := load(mine, of)) is not None:
-        passed = tuple(one.name for one in of.milestones[: status.own])
+            save(workspace, exercise, status.verdict)
+    elif status.has_passed_its_own and (before := load(workspace, exercise)) is not None:
+        passed = tuple(one.name for one in exercise.milestones[: status.own])
         if not set(passed) <= set(before.passed):
-            _write(mine, of, Checkpoint(passed, text))
+            _write(workspace, exercise, Checkpoint(passed, text))
 
 
-def _write(mine: Workspace, of: Exercise, checkpoint: Checkpoint) -> None:
-    path = _path(mine, of)
+def _write(workspace: Workspace, exercise: Exercise, checkpoint: Checkpoint) -> None:
+    path = _path(workspace, exercise)
     part = path.with_suffix(f".{os.getpid()}.part")
     with suppress(OSError):
         path.parent.mkdir(exist_ok=True)
@@ -56,10 +56,10 @@ def _write(mine: Workspace, of: Exercise, checkpoint: Checkpoint) -> None:
         part.replace(path)  # in one step, so another window never reads half of it
 
 
-def forget(mine: Workspace, of: Exercise) -> None:
+def forget(workspace: Workspace, exercise: Exercise) -> None:
     with suppress(OSError):
-        _path(mine, of).unlink()
+        _path(workspace, exercise).unlink()
 
 
-def _path(mine: Workspace, of: Exercise) -> Path:
-    return mine.folder / CACHE / f"{of.key}.json"
+def _path(workspace: Workspace, exercise: Exercise) -> Path:
+    return workspace.folder / CACHE / f"{exercise.key}.json"

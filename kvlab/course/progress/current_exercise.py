@@ -23,9 +23,9 @@ def resolved(typed: Key) -> Key:
     is_file = name.endswith(PROJECT_ENDING) and Path(str(typed)).is_file()
     if is_file or name.isdecimal() or name in (*PROJECTS, *MYDB_STEPS):
         return typed
-    if (mine := user_state.reader_workspace()) is None:
+    if (workspace := user_state.reader_workspace()) is None:
         return typed
-    for folder in workspace_files.folders(mine.folder):
+    for folder in workspace_files.folders(workspace.folder):
         if folder.name.lower().replace("_", "-") == name.removesuffix(PROJECT_ENDING):
             return str(workspace_files.project_file(folder))
     return typed
@@ -60,19 +60,19 @@ def _on_track_of_mydb(workspace: Workspace, last: Exercise | None, own: Way) -> 
     return last or find_exercise(MYDB[-1])
 
 
-def _is_beside_the_place(workspace: Workspace, of: Exercise) -> bool:
+def _is_beside_the_place(workspace: Workspace, exercise: Exercise) -> bool:
     """Return whether this is work that moves no place: a project, a change in code that had passed, or
     code of the other track that doesn't pass yet."""
-    stop = stop_of(of.key, "build", {})
-    if stop is None or of.key in workspace.changed():
+    stop = stop_of(exercise.key, "build", {})
+    if stop is None or exercise.key in workspace.changed():
         return True
-    if stop.key_on(workspace.track()) == of.key or (of.key, "build") in workspace.noted():
+    if stop.key_on(workspace.track()) == exercise.key or (exercise.key, "build") in workspace.noted():
         return False
     # The other track counts only until the reader's own one has a newer edit.
     own = way(workspace.progress())
     at_place = find_exercise(own.here.key_on(own.track))
     file, edited = workspace.chapter_folder(at_place) / at_place.piece, edits_in(workspace.folder).in_order
-    return file in edited and workspace.piece(of) in edited[edited.index(file) :]
+    return file in edited and workspace.piece(exercise) in edited[edited.index(file) :]
 
 
 def _in_current_folder(workspace: Workspace) -> Exercise | None:
@@ -81,19 +81,24 @@ def _in_current_folder(workspace: Workspace) -> Exercise | None:
         if here.is_relative_to(folder):
             return project_in(folder)
     return next(
-        (of for of in exercises().values() if here.is_relative_to(workspace.chapter_folder(of))), None
+        (
+            exercise
+            for exercise in exercises().values()
+            if here.is_relative_to(workspace.chapter_folder(exercise))
+        ),
+        None,
     )
 
 
 def _saved_last(workspace: Workspace) -> Exercise | None:
     """Return the exercise whose code the reader has changed last."""
-    ours = {workspace.chapter_folder(of): of for of in exercises().values()}
+    ours = {workspace.chapter_folder(exercise): exercise for exercise in exercises().values()}
     teachers = workspace_files.folders(workspace.folder)
     for file in reversed(edits_in(workspace.folder).in_order):
         # Reading a teacher's file can fail, so read it only if no other exercise has newer code.
-        of = project_in(file.parent) if file.parent in teachers else ours.get(file.parent)
-        if of is not None and file.name == of.piece and workspace.has_begun(of):
-            return of
+        exercise = project_in(file.parent) if file.parent in teachers else ours.get(file.parent)
+        if exercise is not None and file.name == exercise.piece and workspace.has_begun(exercise):
+            return exercise
     return None
 
 

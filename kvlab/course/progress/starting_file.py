@@ -27,49 +27,49 @@ BACKUP = "backup="
 """What begins the word that names the backup of an early copy, if the reader had changed its text."""
 
 
-def begin(mine: Workspace, of: Exercise) -> bool:
+def begin(workspace: Workspace, exercise: Exercise) -> bool:
     """Make sure that a step of mydb has its files. Returns whether the reader's file is new to them.
 
     Raises UserError or OSError.
     """
-    if not of.starts_as_copy:
+    if not exercise.starts_as_copy:
         return False
-    mine.keep_track()
-    (folder := mine.chapter_folder(of)).mkdir(parents=True, exist_ok=True)
+    workspace.keep_track()
+    (folder := workspace.chapter_folder(exercise)).mkdir(parents=True, exist_ok=True)
     with locked(folder):
-        is_new = not (folder / of.piece).exists() or _was_copied_too_early(mine, of)
+        is_new = not (folder / exercise.piece).exists() or _was_copied_too_early(workspace, exercise)
         if is_new:
-            _copy(mine, of, ours=False, is_unasked=True)
-        elif _came_with_the_workspace(mine, of):
-            mine.note(of.key, FROM, f"{OURS} {mine.version(of)}")
+            _copy(workspace, exercise, ours=False, is_unasked=True)
+        elif _came_with_the_workspace(workspace, exercise):
+            workspace.note(exercise.key, FROM, f"{OURS} {workspace.version(exercise)}")
             return True
     return is_new
 
 
-def reset(mine: Workspace, of: Exercise, *, ours: bool = False) -> Path | None:
+def reset(workspace: Workspace, exercise: Exercise, *, ours: bool = False) -> Path | None:
     """Begin a step of mydb again. Returns the backup of the old file, if there was one."""
-    mine.keep_track()
-    (folder := mine.chapter_folder(of)).mkdir(parents=True, exist_ok=True)
+    workspace.keep_track()
+    (folder := workspace.chapter_folder(exercise)).mkdir(parents=True, exist_ok=True)
     with locked(folder):
-        return _copy(mine, of, ours=ours)
+        return _copy(workspace, exercise, ours=ours)
 
 
-def yours_before(mine: Workspace, of: Exercise) -> Exercise | None:
+def yours_before(workspace: Workspace, exercise: Exercise) -> Exercise | None:
     """Return the step before, if the reader has a file of it. A copy that they only looked at is none."""
-    before = of.previous
-    return before if before and (mine.has_begun(before) or _passes(mine, before)) else None
+    before = exercise.previous
+    return before if before and (workspace.has_begun(before) or _passes(workspace, before)) else None
 
 
-def origin(mine: Workspace, of: Exercise) -> str:
+def origin(workspace: Workspace, exercise: Exercise) -> str:
     """Say what the reader's file began as. "" if that isn't known, as in a file from elsewhere."""
-    words, before = _origin_words(mine, of), of.previous
+    words, before = _origin_words(workspace, exercise), exercise.previous
     if not words:
         return ""
     if before is None:
-        return f"{of.piece} begins as an empty class."
-    copy = f"{of.piece} begins as a copy of"
+        return f"{exercise.piece} begins as an empty class."
+    copy = f"{exercise.piece} begins as a copy of"
     if YOURS in words:
-        warning = "" if _passes(mine, before) else ", which hasn't passed its checks"
+        warning = "" if _passes(workspace, before) else ", which hasn't passed its checks"
         backups = [word.removeprefix(BACKUP) for word in words if word.startswith(BACKUP)]
         kept = f" Your earlier copy is now {backups[0]}." if backups else ""
         return f"{copy} your {before.piece}{warning}.{kept}"
@@ -77,59 +77,67 @@ def origin(mine: Workspace, of: Exercise) -> str:
     return f"{copy} our {before.piece}, {why}."
 
 
-def earlier_text(mine: Workspace | None, of: Exercise) -> str:
+def earlier_text(workspace: Workspace | None, exercise: Exercise) -> str:
     """Return the file that this step of mydb builds on: the one it began as. "" if there is none."""
-    if mine is None or not of.starts_as_copy:
+    if workspace is None or not exercise.starts_as_copy:
         return ""
-    if OURS in _origin_words(mine, of):
-        return of.starter_text
+    if OURS in _origin_words(workspace, exercise):
+        return exercise.starter_text
     try:
-        return read_text(mine.chapter_folder(before) / before.piece) if (before := of.previous) else ""
+        return (
+            read_text(workspace.chapter_folder(before) / before.piece)
+            if (before := exercise.previous)
+            else ""
+        )
     except (OSError, UserError):  # it only helps to choose the lines of a report
         return ""
 
 
-def is_from_yours(mine: Workspace, of: Exercise) -> bool:
-    return YOURS in _origin_words(mine, of)
+def is_from_yours(workspace: Workspace, exercise: Exercise) -> bool:
+    return YOURS in _origin_words(workspace, exercise)
 
 
-def _origin_words(mine: Workspace, of: Exercise) -> list[str]:
-    return mine.noted().get((of.key, FROM), "").split()
+def _origin_words(workspace: Workspace, exercise: Exercise) -> list[str]:
+    return workspace.noted().get((exercise.key, FROM), "").split()
 
 
-def _passes(mine: Workspace, of: Exercise) -> bool:
-    return (of.key, "build") in mine.done() and bool(mine.version(of))
+def _passes(workspace: Workspace, exercise: Exercise) -> bool:
+    return (exercise.key, "build") in workspace.done() and bool(workspace.version(exercise))
 
 
-def _came_with_the_workspace(mine: Workspace, of: Exercise) -> bool:
+def _came_with_the_workspace(workspace: Workspace, exercise: Exercise) -> bool:
     """Return whether this is the first step's file, and the reader hasn't opened that step yet."""
-    return of.previous is None and not _origin_words(mine, of) and not mine.has_begun(of)
+    return (
+        exercise.previous is None
+        and not _origin_words(workspace, exercise)
+        and not workspace.has_begun(exercise)
+    )
 
 
-def _was_copied_too_early(mine: Workspace, of: Exercise) -> bool:
+def _was_copied_too_early(workspace: Workspace, exercise: Exercise) -> bool:
     """Return whether the reader only had a look at this step, and has finished the one before since."""
-    words, before = _origin_words(mine, of), of.previous
-    if before is None or not words or CHOSEN in words or (of.key, "build") in mine.noted():
+    words, before = _origin_words(workspace, exercise), exercise.previous
+    if before is None or not words or CHOSEN in words or (exercise.key, "build") in workspace.noted():
         return False
-    copy = read_text(mine.piece(of))
-    if not names_code(" ".join(words), copy) or not _passes(mine, before):
+    copy = read_text(workspace.piece(exercise))
+    if not names_code(" ".join(words), copy) or not _passes(workspace, before):
         return False
-    return not same_code(copy, read_text(mine.piece(before)))
+    return not same_code(copy, read_text(workspace.piece(before)))
 
 
-def _copy(mine: Workspace, of: Exercise, *, ours: bool, is_unasked: bool = False) -> Path | None:
-    target = mine.chapter_folder(of) / of.piece
-    if not ours and (before := yours_before(mine, of)):
-        code, source = mine.piece(before).read_bytes(), YOURS
+def _copy(workspace: Workspace, exercise: Exercise, *, ours: bool, is_unasked: bool = False) -> Path | None:
+    target = workspace.chapter_folder(exercise) / exercise.piece
+    if not ours and (before := yours_before(workspace, exercise)):
+        code, source = workspace.piece(before).read_bytes(), YOURS
     else:
-        code, source = of.starter_text.encode(), f"{OURS} {CHOSEN}" if ours else OURS
-    mine.give(of, Updated())
-    checkpoints.forget(mine, of)
+        code, source = exercise.starter_text.encode(), f"{OURS} {CHOSEN}" if ours else OURS
+    workspace.give(exercise, Updated())
+    checkpoints.forget(workspace, exercise)
     kept = target.rename(free_name(target)) if target.exists() else None
-    if kept and is_unasked and not names_text(" ".join(_origin_words(mine, of)), read_text(kept)):
+    if kept and is_unasked and not names_text(" ".join(_origin_words(workspace, exercise)), read_text(kept)):
         source += f" {BACKUP}{kept.name}"
     # The note comes first. Without it, the copy would look like new work, and move the reader's place.
-    mine.note(of.key, FROM, f"{source} {version_of(text_of(code))}")
+    workspace.note(exercise.key, FROM, f"{source} {version_of(text_of(code))}")
     with target.open("xb") as file:
         file.write(code)
     return kept

@@ -27,28 +27,28 @@ _ATTACHED = re.compile(r"[*-] |\d+\. | {4}")
 """A list or a piece of code belongs to the paragraph before it."""
 
 
-def depend_on_verdict(of: Exercise) -> TypeGuard[Piece]:
+def depend_on_verdict(exercise: Exercise) -> TypeGuard[Piece]:
     """Return whether the hints of this exercise change from part to part."""
-    return isinstance(of, Piece) and bool(of.parts)
+    return isinstance(exercise, Piece) and bool(exercise.parts)
 
 
-def hints_for(of: Exercise, verdict: Verdict | None) -> Sequence[ExerciseHint]:
+def hints_for(exercise: Exercise, verdict: Verdict | None) -> Sequence[ExerciseHint]:
     """Return the hints that fit this verdict's first failure. Their number is always the same."""
-    if not depend_on_verdict(of) or verdict is None or verdict.first is None:
-        return of.hints
+    if not depend_on_verdict(exercise) or verdict is None or verdict.first is None:
+        return exercise.hints
     parts = in_parts(verdict)
     number, stuck = next((at, part) for at, (part, checks) in enumerate(parts, 1) if verdict.first in checks)
     if stuck is None or number == 1:
-        return of.hints
-    about = _functions_by_check(of)
+        return exercise.hints
+    about = _functions_by_check(exercise)
     done: set[str] = set()
     unfinished: set[str] = set()
     for _, checks in parts:
         passes = all(check.passed for check in checks)
         for check in checks:
             (done if passes else unfinished).update(about.get(check.name, ()))
-    first, *others = of.hints
-    nudge = read_toml(of.file(NUDGES), dict[int, str])[number].strip()
+    first, *others = exercise.hints
+    nudge = read_toml(exercise.file(NUDGES), dict[int, str])[number].strip()
     return [
         ExerciseHint(f"{first.title} ({stuck.title})", nudge),
         *(ExerciseHint(hint.title, _without(hint.text, done - unfinished)) for hint in others),
@@ -67,7 +67,7 @@ def milestone_to_help_with(verdict: Verdict) -> Milestone:
     return milestone
 
 
-def _functions_by_check(chapter: Piece) -> dict[str, list[str]]:
+def _functions_by_check(exercise: Piece) -> dict[str, list[str]]:
     """Return what each check's `@about` names, such as `judge` for Membership.judge."""
     return {
         check.name: [
@@ -76,7 +76,7 @@ def _functions_by_check(chapter: Piece) -> dict[str, list[str]]:
             if isinstance(call, ast.Call) and ast.unparse(call.func) == "about"
             for function in call.args
         ]
-        for check in ast.parse(chapter.checks_file.read_bytes()).body
+        for check in ast.parse(exercise.checks_file.read_bytes()).body
         if isinstance(check, ast.FunctionDef)
     }
 

@@ -32,7 +32,7 @@ from kvlab.world.child_imports import same_imports
 START = "import sys; from kvlab.course.runner import debug_process; debug_process.main(*sys.argv[1:])"
 
 
-def debug_design(of: Exercise, verdict: Verdict) -> None:
+def debug_design(exercise: Exercise, verdict: Verdict) -> None:
     """Run the verdict's first failure again in the debugger. If there is none, run all of its checks."""
     print(flush=True)
     if verdict.first is None and not verdict.passed:
@@ -44,7 +44,7 @@ def debug_design(of: Exercise, verdict: Verdict) -> None:
         before = signal.signal(signal.SIGINT, lambda *_: None)  # the child decides what Ctrl-C means
         try:
             subprocess.run(
-                [sys.executable, "-c", START, str(of.found_by), file.name],
+                [sys.executable, "-c", START, str(exercise.found_by), file.name],
                 env={**same_imports(), "PYTHONHASHSEED": "0"},
                 stdin=None if sys.stdin else subprocess.DEVNULL,
                 check=False,

@@ -14,7 +14,7 @@ from kvlab.course.verdict import Ending
 
 
 def search_in_a_process(
-    of: Exercise,
+    exercise: Exercise,
     text: str,
     wanted: Wanted,
     *,
@@ -23,13 +23,13 @@ def search_in_a_process(
     process: GraderProcess | None = None,
 ) -> FileQuestions:
     """Return the questions about this text. If the process hangs or dies, there are none, and a reason."""
-    limit_s = limit_s or of.limit_s
+    limit_s = limit_s or exercise.limit_s
     try:
         with tempfile.TemporaryDirectory(prefix="kvlab-piece-") as folder:
-            piece = Path(folder).resolve() / of.piece
+            piece = Path(folder).resolve() / exercise.piece
             piece.write_text(text, encoding="utf-8-sig")
             options = CheckOptions(memory_mb=memory_mb, skips_breakpoints=True)
-            job = Job(of.found_by, {str(piece): options}, limit_s, questions=wanted)
+            job = Job(exercise.found_by, {str(piece): options}, limit_s, questions=wanted)
             output = (process or GraderProcess()).run(job)
     except OSError as error:
         return FileQuestions(problem=f"the system refused what the search needs: {error.strerror}")

@@ -1,6 +1,6 @@
 """Watcher: check the reader's piece each time they save it, and note their progress. It shows nothing.
 
-    with PieceWatcher(workspace, chapter) as watcher:
+    with PieceWatcher(workspace, exercise) as watcher:
         while True:
             if watcher.saved() and (verdict := watcher.check()):
                 ...
@@ -58,12 +58,12 @@ class FileWatcher:
     def __init__(
         self,
         workspace: Workspace | None,
-        chapter: Exercise,
+        exercise: Exercise,
         piece: Path,
         seed: int = 1,
         only: Sequence[str] = (),
     ) -> None:
-        self.workspace, self.chapter, self.piece = workspace, chapter, piece
+        self.workspace, self.exercise, self.piece = workspace, exercise, piece
         self._seed, self._only = seed, only
         self._progress = None if only else workspace  # a part of the checks is no progress
         self._saves = Saves(self.piece)
@@ -106,14 +106,14 @@ class FileWatcher:
                 return
             if self._progress and status is not last_status:
                 last_status = status
-                checkpoints.save_early(self._progress, self.chapter, status, text)
+                checkpoints.save_early(self._progress, self.exercise, status, text)
             report(status)
 
         try:
             version, text = self._version(), read_text(self.piece)
-            options = interactive_options(self.workspace, self.chapter)
+            options = interactive_options(self.workspace, self.exercise)
             options = replace(options, seed=self._seed, only=self._only, run_all=whole, caching=caching)
-            verdict = check_piece(self.chapter, self.piece, options, process=process, report=meanwhile)
+            verdict = check_piece(self.exercise, self.piece, options, process=process, report=meanwhile)
         except (PieceGone, FileNotFoundError):  # some editors remove the file for a moment
             self._saves.new = True
             return None
@@ -126,12 +126,12 @@ class FileWatcher:
         return verdict
 
     def _version(self) -> str:
-        return self.workspace.version(self.chapter) if self.workspace else ""
+        return self.workspace.version(self.exercise) if self.workspace else ""
 
     def _save_progress(self, verdict: Verdict, version: str) -> None:
         if self._progress and verdict.is_grade:
-            self._progress.note_checked(self.chapter, version, verdict.passed)
-            checkpoints.save(self._progress, self.chapter, verdict)
+            self._progress.note_checked(self.exercise, version, verdict.passed)
+            checkpoints.save(self._progress, self.exercise, verdict)
 
     def _is_still_useful(self, status: CheckStatus, text: str) -> bool:
         """After a new comment, a search on `text` goes on. The next check then reuses its results."""
@@ -148,7 +148,7 @@ class FileWatcher:
             if self._busy is not None:
                 self._busy.close()
             self._busy = None
-            self._ready = None if self.is_closed else GraderProcess(ahead_of=self.chapter)
+            self._ready = None if self.is_closed else GraderProcess(ahead_of=self.exercise)
 
     def close(self) -> None:
         """End the grader that waits, and a check that is running."""
@@ -165,10 +165,10 @@ class PieceWatcher(FileWatcher):
 
     workspace: Workspace
 
-    def __init__(self, workspace: Workspace, chapter: Exercise) -> None:
+    def __init__(self, workspace: Workspace, exercise: Exercise) -> None:
         with contextlib.suppress(OSError):  # then the file is missing, and the caller says that
-            workspace.add(chapter)
-        super().__init__(workspace, chapter, workspace.chapter_folder(chapter) / chapter.piece)
+            workspace.add(exercise)
+        super().__init__(workspace, exercise, workspace.chapter_folder(exercise) / exercise.piece)
 
 
 def _is_searching(status: CheckStatus) -> bool:
