@@ -200,7 +200,7 @@ def _fitting_hints(mine: Workspace, of: Exercise) -> tuple[Sequence[ExerciseHint
             verdict = check_piece(of, mine.piece(of), interactive_options(mine, of), report=report)
         milestone = choose_hint.milestone_to_help_with(verdict)
         return of.milestone_hints(milestone.name), milestone
-    if choose_hint.depend_on_verdict(of) and mine.has_begun(of):
+    if choose_hint.has_hints_by_part(of) and mine.has_begun(of):
         return choose_hint.hints_for(of, check_piece(of, mine.piece(of))), None
     return of.hints, None
 

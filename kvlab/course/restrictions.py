@@ -93,7 +93,7 @@ _WRITE_IN_C = ("_dbm", "_gdbm")
 """Modules that open files without telling Python. Without them, dbm and shelve use `open`."""
 _WRITING = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_APPEND
 
-_fenced = ""
+_checked_file = ""
 """The file that is being checked, or "". Python can't remove an audit hook, so the hook looks here."""
 _our_threads: set[int] = set()
 """The threads that ran before the piece. It has started all others."""
@@ -102,10 +102,10 @@ _our_threads: set[int] = set()
 @contextmanager
 def around(path: Path) -> Iterator[None]:
     """Watch this file's code in a `with` block."""
-    global _fenced, _our_threads
+    global _checked_file, _our_threads
     sleep, no_bytecode = time.sleep, sys.dont_write_bytecode
 
-    def refused(seconds: float, /) -> None:
+    def guarded_sleep(seconds: float, /) -> None:
         """Raise an error if the reader's file calls time.sleep. No simulated time would pass."""
         if (caller := sys._getframe(1)).f_code.co_filename == str(path):
             raise PieceFailed(path, caller.f_lineno, _SLEEP)
@@ -114,14 +114,14 @@ def around(path: Path) -> Iterator[None]:
     if not _hooked:
         _hooked.append(True)
         sys.addaudithook(_audit)
-    _fenced, _our_threads = str(path), set(sys._current_frames())
-    time.sleep = refused  # type: ignore[assignment]
+    _checked_file, _our_threads = str(path), set(sys._current_frames())
+    time.sleep = guarded_sleep  # type: ignore[assignment]
     sys.dont_write_bytecode = True  # otherwise Python writes files, and we'd blame the piece
     try:
         with _sqlite_in_memory():
             yield
     finally:
-        _fenced = ""
+        _checked_file = ""
         time.sleep, sys.dont_write_bytecode = sleep, no_bytecode
 
 
@@ -165,22 +165,22 @@ _hooked: list[bool] = []
 
 
 def _audit(event: str, args: tuple[object, ...]) -> None:
-    if event == "builtins.id" or not _fenced:  # a node's disk calls `id` for each part of a value
+    if event == "builtins.id" or not _checked_file:  # a node's disk calls `id` for each part of a value
         return
     if event == "import" and args[0] in _WRITE_IN_C:
         raise ImportError(_FILES)
     if (refusal := _refusal(event, args)) is None:
         return
     frame: FrameType | None = sys._getframe().f_back
-    while frame is not None and frame.f_code.co_filename != _fenced:
-        if refusal is _READING and _python_reads(frame, _source_of(str(args[0]))):
+    while frame is not None and frame.f_code.co_filename != _checked_file:
+        if refusal is _READING and _is_read_by_python(frame, _source_of(str(args[0]))):
             return
         frame = frame.f_back
     if frame is not None:
-        raise PieceFailed(_fenced, frame.f_lineno, refusal)
+        raise PieceFailed(_checked_file, frame.f_lineno, refusal)
     # No line of the piece is involved. In our own threads, that's Python or hypothesis at work for us.
     if threading.get_ident() not in _our_threads:
-        raise PieceFailed(_fenced, 0, refusal)
+        raise PieceFailed(_checked_file, 0, refusal)
 
 
 def _refusal(event: str, args: tuple[object, ...]) -> str | None:
@@ -209,7 +209,7 @@ def _source_of(path: str) -> str:
     return os.path.abspath(path)  # noqa: PTH100  # Path.absolute would keep a ..
 
 
-def _python_reads(frame: FrameType, path: str) -> bool:
+def _is_read_by_python(frame: FrameType, path: str) -> bool:
     """Return whether Python reads this file itself: to import a module, or to show a line of a traceback.
 
     The solutions are Python files too, so nothing in the chapters can be imported. Neither can the files of
@@ -219,7 +219,7 @@ def _python_reads(frame: FrameType, path: str) -> bool:
     if code.co_filename.startswith(("<frozen importlib", "<frozen zipimport")):
         return code.co_name in _IMPORTING and not file.is_relative_to(_CHAPTERS) and _is_installed(file)
     if frame.f_globals.get("__name__") in ("traceback", "warnings"):
-        return path == _fenced or file.is_relative_to(_CHAPTERS) or _is_installed(file)
+        return path == _checked_file or file.is_relative_to(_CHAPTERS) or _is_installed(file)
     return False
 
 
@@ -228,7 +228,7 @@ def _is_installed(file: Path) -> bool:
     return any(map(file.is_relative_to, _INSTALLED))
 
 
-def _installed() -> list[Path]:
+def _installed_folders() -> list[Path]:
     """Return the folders of Python and its packages. A clone of kvlab may have anything in it, and so may the
     current folder. From these two, return only the packages that are loaded."""
     clone = Path(__file__).parents[3]
@@ -244,4 +244,4 @@ def _installed() -> list[Path]:
 
 _IMPORTING = ("get_code", "_get_module_code")
 _CHAPTERS = chapters_folder()
-_INSTALLED = _installed()
+_INSTALLED = _installed_folders()

@@ -37,7 +37,7 @@ def as_json(verdict: Verdict) -> str:
     return json.dumps(results)
 
 
-def _text(verdict: Verdict, check: Check) -> str:
+def _failure_text(verdict: Verdict, check: Check) -> str:
     if check.failure is None:
         return str(check.outcome)
     again = f"kvlab check {verdict.chapter}" if verdict.seed == 1 else ""
@@ -72,20 +72,20 @@ def junit(verdicts: Sequence[Verdict]) -> str:
         )
         if why:
             case = ElementTree.SubElement(suite, "testcase", name="the file", time="0")
-            ElementTree.SubElement(case, "error", message=_xml(why.splitlines()[0]))
+            ElementTree.SubElement(case, "error", message=_xml_safe(why.splitlines()[0]))
         for check in verdict.checks:
             case = ElementTree.SubElement(suite, "testcase", name=check.name, time=f"{check.seconds:.3f}")
             if check.outcome is CheckOutcome.NOT_TRIED:
                 ElementTree.SubElement(case, "skipped")
             elif not check.passed:
-                failure = ElementTree.SubElement(case, "failure", message=_xml(check.rule))
-                failure.text = _xml(_text(verdict, check))
+                failure = ElementTree.SubElement(case, "failure", message=_xml_safe(check.rule))
+                failure.text = _xml_safe(_failure_text(verdict, check))
     ElementTree.indent(suites)
     text: bytes = ElementTree.tostring(suites, "utf-8", xml_declaration=True)
     return f"{text.decode()}\n"
 
 
-def _xml(text: str) -> str:
+def _xml_safe(text: str) -> str:
     """Replace characters that XML can't contain, even escaped."""
     return "".join(char if char in "\t\n\r" or ord(char) >= 32 else "?" for char in text)
 
@@ -151,7 +151,7 @@ def _gradescope_tests(verdict: Verdict) -> Iterator[dict[str, object]]:
         }
     earning = [check for check in verdict.checks if check.passed][: verdict.score]
     for check in verdict.checks:
-        why_not = NO_POINT_YET if check.passed else _text(verdict, check)
+        why_not = NO_POINT_YET if check.passed else _failure_text(verdict, check)
         yield {
             "name": f"{verdict.chapter}: {check.rule}",
             "score": 1 if check in earning else 0,

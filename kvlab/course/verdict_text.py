@@ -182,7 +182,7 @@ def _first_failure_of_a_design(
     slow = colored(wrapped(about_hotspot(verdict.hotspot), columns=room), "yellow") if verdict.hotspot else []
     if milestone_text.shows_task(verdict):
         return [*prints, *heading, *milestone_text.next_lines(verdict, room), *slow]
-    above = wrapped(milestone_text.above_a_report(verdict), columns=room)
+    above = wrapped(milestone_text.report_heading(verdict), columns=room)
     heading += colored(above, "yellow" if verdict.progress.has_regressed else "")
     if found is None:
         return [*heading, ("", ""), *failure_lines(check, "", verdict.seed, columns)]

@@ -11,7 +11,7 @@ from kvlab.course.catalog import find_exercise
 from kvlab.course.digests import digest
 from kvlab.course.engine import part_executor
 from kvlab.course.engine.status_text import SHRINKING, TRACING, about_hotspot
-from kvlab.course.engine.worker_pool import by_urgency
+from kvlab.course.engine.worker_pool import sort_by_urgency
 from kvlab.course.mydb.step import mydb
 from kvlab.course.mydb.task import EARLIER
 from kvlab.course.runner.answer_file import Answer, AnswerReader
@@ -84,10 +84,10 @@ def test_own_milestones_come_before_the_long_ones(step):
 
 def test_second_core_takes_the_current_milestone_and_later_the_fuzzer():
     parts, fuzzer = mydb(5).check_parts(), "survives_the_fuzzer"
-    assert by_urgency(parts, parts[0], parts[7].group)[:3] == [parts[0], parts[7], parts[1]]
-    assert by_urgency(parts, parts[0], fuzzer) == parts
+    assert sort_by_urgency(parts, parts[0], parts[7].group)[:3] == [parts[0], parts[7], parts[1]]
+    assert sort_by_urgency(parts, parts[0], fuzzer) == parts
     late = [part for part in parts if not part.is_own]
-    assert [part.group for part in by_urgency(late, late[0], "")[:2]] == [late[0].group, fuzzer]
+    assert [part.group for part in sort_by_urgency(late, late[0], "")[:2]] == [late[0].group, fuzzer]
 
 
 @pytest.mark.long
@@ -164,7 +164,7 @@ def test_half_a_line_waits_for_its_end_and_an_unsigned_one_never_counts(tmp_path
     data = Answer(status=CheckStatus(total=9)).line("") + Answer(status=status).line("secret")
     for written, expected in ((data[:-5], CheckStatus()), (data + Answer().line("secret"), status)):
         path.write_bytes(written)
-        reader.read_on()
+        reader.read_new_lines()
         assert reader.status == expected
 
 

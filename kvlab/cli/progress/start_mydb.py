@@ -30,6 +30,6 @@ def origin_and_choice(mine: Workspace, of: Exercise) -> str:
     said = starting_file.origin(mine, of)
     if starting_file.is_from_yours(mine, of):
         return f"{said} To begin with ours, type `kvlab reset {of.key} --ours`."
-    if starting_file.yours_before(mine, of):
+    if starting_file.readers_previous_step(mine, of):
         return f"{said} To begin with yours, type `kvlab reset {of.key}`.".lstrip()
     return said

@@ -69,7 +69,7 @@ def _figure(check: Check, found: Counterexample, columns: int, rows: int | None)
     measurement = check.measurement
     if measurement is None or measurement.value <= measurement.goal:
         return []
-    figures = [*_figures(measurement, min(columns, COLUMNS))]
+    figures = [*_figures_by_size(measurement, min(columns, COLUMNS))]
     if rows is None:
         return figures[0]
     for_code = min(CODE_ROWS_MIN, len(timeline_rows(found, columns, None)))
@@ -77,7 +77,7 @@ def _figure(check: Check, found: Counterexample, columns: int, rows: int | None)
     return next((figure for figure in figures if len(figure) <= room), [])
 
 
-def _figures(measurement: Measurement, columns: int) -> Iterator[list[Row]]:
+def _figures_by_size(measurement: Measurement, columns: int) -> Iterator[list[Row]]:
     roles = {color: role for role, color in COLORS.items()}
     bars = [Row(text, roles.get(color, Role.PLAIN)) for text, color in bar_lines(measurement, columns)]
     if measurement.ring:

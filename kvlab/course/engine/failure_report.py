@@ -38,7 +38,7 @@ def report_failure(
 ) -> Failure:
     """Build the report of a failed part. With `explains`, replay its run to trace the reader's lines."""
     cluster = cluster_line(failure.config or check_run.config, piece)
-    commands = merge_waits(_smallest(check_run, failure))
+    commands = merge_waits(_commands_for_failed_key(check_run, failure))
     lines = [str(line) for line in (cluster, *commands)]
     found = _counterexample(check_run, failure, commands, piece, explains)
     found = with_broken_rule(found, suite, check_rule, failure)
@@ -56,7 +56,9 @@ def report_failure(
         got="\n".join([words.got, *operations]),
         why=". ".join(filter(None, (why, str(found.no_steps or "")))),
         likely=next(map(str, WARNINGS.get(piece.absolute(), ())), ""),
-        trail=_trail(lines, is_cut_at_random=failure.is_random and not explains) if has_a_run else (),
+        trail=_abridged_lines(lines, is_cut_at_random=failure.is_random and not explains)
+        if has_a_run
+        else (),
         file=piece.name,
         line=line,
         code="".join(read_text(piece).split("\n")[line - 1 : line]).strip() if line else "",
@@ -79,7 +81,7 @@ def retrace_failure(check_run: CheckRun, failure: Failure, piece: Path) -> Failu
         scenario = parse(old.scenario)
         config = StartCluster(stages.find(check_run.config.stage), scenario.cluster.given).config()
         new = counterexample_of(old.violation, scenario, config, earlier=check_run.earlier)
-    warnings = _warnings(piece)
+    warnings = _warning_notes(piece)
     found = replace(
         old,
         events=new.events,
@@ -91,7 +93,7 @@ def retrace_failure(check_run: CheckRun, failure: Failure, piece: Path) -> Failu
     return replace(failure, counterexample=found, likely=warnings[0].text if warnings else "")
 
 
-def _warnings(piece: Path) -> tuple[Note, ...]:
+def _warning_notes(piece: Path) -> tuple[Note, ...]:
     return tuple(Note(NoteKind.WARNING, 0, str(warning)) for warning in WARNINGS.get(piece.absolute(), ()))
 
 
@@ -125,7 +127,7 @@ def _counterexample(
         found,
         story=_story(failure, has_events=bool(found.events)),
         is_random=failure.is_random,
-        notes=found.notes or _warnings(piece)[:1],
+        notes=found.notes or _warning_notes(piece)[:1],
         printed=found.printed if failure.printed is None or is_outdated else failure.printed,
         no_steps=check_run.no_steps or found.no_steps,
     )
@@ -139,7 +141,7 @@ def _story(failure: CheckFailed, has_events: bool) -> str:
     return f"{story if starts_with_a_node else story[0].upper() + story[1:]}."
 
 
-def _trail(lines: Sequence[str], is_cut_at_random: bool) -> tuple[str, ...]:
+def _abridged_lines(lines: Sequence[str], is_cut_at_random: bool) -> tuple[str, ...]:
     if len(lines) > CALL_LOG_MAX and is_cut_at_random:
         return ()  # the mistake can be anywhere in a run that wasn't shortened, so its end says nothing
     if len(lines) > CALL_LOG_MAX:
@@ -147,7 +149,7 @@ def _trail(lines: Sequence[str], is_cut_at_random: bool) -> tuple[str, ...]:
     return tuple(line if len(line) <= 100 else f"{line[:97]}..." for line in lines)
 
 
-def _smallest(check_run: CheckRun, failure: CheckFailed) -> Sequence[Command]:
+def _commands_for_failed_key(check_run: CheckRun, failure: CheckFailed) -> Sequence[Command]:
     """Return the run without the customers of other keys, if it still fails at its last line."""
     if failure.key is None:
         return failure.lines

@@ -26,7 +26,7 @@ OUTCOMES = {Kind.BROKEN: CheckOutcome.RAISED, Kind.OURS: CheckOutcome.OURS}
 
 def random_runs(check_run: CheckRun, spec: CheckSpec) -> None:
     config = with_promises(check_run.config, check_run.requirements.promises, spec)
-    if undecided := fuzz(check_run, config, seeds_of(check_run, spec)):
+    if undecided := fuzz(check_run, config, fuzz_seeds(check_run, spec)):
         raise undecided
 
 
@@ -35,7 +35,7 @@ def with_promises(config: ClusterConfig, names: Sequence[str], spec: CheckSpec) 
     return replace(config, stage=replace(stages.find(config.stage), promises=promises))
 
 
-def seeds_of(check_run: CheckRun, spec: CheckSpec) -> range:
+def fuzz_seeds(check_run: CheckRun, spec: CheckSpec) -> range:
     first = 1000 * check_run.config.seed + 100 * check_run.requirements.checks.index(spec)
     return range(first, first + spec.seeds)
 
@@ -48,16 +48,16 @@ def fuzz(
     with closing(search(config, seeds, sizes=(), graded=True, assume_seconds=assume_seconds)) as runs:
         for run in runs:
             if run.failed or run.kind is Kind.OURS or METER.error:
-                failure = _shrunk(check_run, run, work=0)
+                failure = _shrunk_failure(check_run, run, work=0)
                 if METER.error is None:  # an endless loop's line says it all
-                    failure.shrink = partial(_shrunk, check_run, run, work=WORK / 2)
+                    failure.shrink = partial(_shrunk_failure, check_run, run, work=WORK / 2)
                 raise failure
             tally.add(run)
             check_run.random_runs += 1
     return next(map(_failure_of, tally.never_decided.values()), None)
 
 
-def _shrunk(check_run: CheckRun, bad: Judged, work: float) -> CheckFailed:
+def _shrunk_failure(check_run: CheckRun, bad: Judged, work: float) -> CheckFailed:
     runs = (run for run in [bad])
     (small,) = find_counterexample(runs, work=work, apart=check_run.afterwards, earlier=check_run.earlier)
     return _failure_of(small)

@@ -214,10 +214,10 @@ class CheckedCluster:
         self.saved: set[str] = set()  # the nodes that have written to their disks
         self.world.network.tap = lambda sender, _to, kind, _op: self.sent.append((sender, kind))
         self.world.on_save = lambda node, _changes: self.saved.add(node)
-        self.world.watch(self._note, traffic=False)
+        self.world.watch(self._record_node_fault, traffic=False)
         self.world.tell_prints()
 
-    def _note(self, event: events.AnyEvent) -> None:
+    def _record_node_fault(self, event: events.AnyEvent) -> None:
         if type(event) is events.NodeFault:
             self._faults.append(event)
 
@@ -322,33 +322,33 @@ class CheckedCluster:
         return found in right
 
     def write(self, key: Key, via: NodeName, value: bytes | None = None) -> Result:
-        return self._change(Put(key, value or self.new_value(), via))
+        return self._put_and_track(Put(key, value or self.new_value(), via))
 
     def update(self, key: Key, via: NodeName) -> Result:
         """Change a key as this project's customers do: with `cas`, if it has that."""
         old, *others = self.right(key)
         if not self.requirements.cas or others:
             return self.write(key, via)
-        result = self._change(Put(key, self.new_value(), via, only_if=old))
+        result = self._put_and_track(Put(key, self.new_value(), via, only_if=old))
         if result.error == ValueDiffers.__name__:
             refused = v.WrongCas(key=v.text(key), node=via.name, old=v.texts(old), current=v.texts(old))
             raise self.failure(refused, Expect(ResultIs("=", "ok")), key=key)
         return result
 
-    def pay_again(self, key: Key, via: NodeName, old: Value) -> None:
+    def try_stale_cas(self, key: Key, via: NodeName, old: Value) -> None:
         """Try a payment with a value that the card doesn't have."""
         if old in self.right(key):
             return
         current = v.texts(self.right(key)[0])
-        if self._change(Put(key, self.new_value(), via, only_if=old)).outcome is Outcome.OK:
+        if self._put_and_track(Put(key, self.new_value(), via, only_if=old)).outcome is Outcome.OK:
             paid = v.WrongCas(key=v.text(key), node=via.name, old=v.texts(old), current=current)
             raise self.failure(paid, Expect(ResultIs("!=", "ok")), key=key)
 
-    def _change(self, put: Put) -> Result:
+    def _put_and_track(self, put: Put) -> Result:
         self.right(put.key)
         if self.requirements.has_siblings:
             self._read_before(put)
-        result, latest = self._served(put), self._latest[put.key]
+        result, latest = self._timed_request(put), self._latest[put.key]
         if result.outcome is Outcome.UNKNOWN:
             self.maybe[put.key].append((put.value,))
         elif result.outcome is Outcome.OK:
@@ -363,7 +363,7 @@ class CheckedCluster:
         self.maybe[put.key] += [values for values in latest if not set(values) <= set(seen)]
 
     def read(self, key: Key, via: NodeName) -> Result:
-        result, right = self._served(Get(key, via)), self.right(key)
+        result, right = self._timed_request(Get(key, via)), self.right(key)
         if result.outcome is Outcome.OK and not self.is_right(key, result.values):
             self.lines.pop()  # the `expect` is that read. A second one might find it repaired
             allowed = tuple(dict.fromkeys(map(v.texts, right)))
@@ -371,7 +371,7 @@ class CheckedCluster:
             raise self.failure(wrong, Expect(GetIs(key, via, "!=", result.values)), key=key)
         return result
 
-    def _served(self, command: Put | Get) -> Result:
+    def _timed_request(self, command: Put | Get) -> Result:
         """Make a request that should get its answer in time."""
         result = self.ask(command)
         tally = self.check_run.calm if self.situation == CALM else self.check_run.troubled
@@ -398,9 +398,9 @@ class CheckedCluster:
             self.wait(LOOK_MS)
         if (failure := self._disagreement()) is not None:
             raise failure
-        self._latest = {key: self._agreed(key) for key in self._latest}
+        self._latest = {key: self._agreed_value(key) for key in self._latest}
 
-    def _agreed(self, key: Key) -> dict[NodeName | None, Value]:
+    def _agreed_value(self, key: Key) -> dict[NodeName | None, Value]:
         copies = self.copies(key)
         return {None: copies[0][1]} if copies else self._latest[key]  # all its replicas may be dead
 

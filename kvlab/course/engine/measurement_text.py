@@ -53,17 +53,17 @@ def _bars(measurement: Measurement, columns: int) -> Iterator[tuple[str, str]]:
     scale = cells / (max(number for _, number in rows) or 1)
     at_goal = math.ceil(round(goal * scale, 6))
 
-    def row(label: str, number: float, mark: str) -> str:
+    def bar_row(label: str, number: float, mark: str) -> str:
         length = math.ceil(round(number * scale, 6))
         beyond = max(1, length - at_goal) if number > goal else 0
         bar = f"{mark * min(length, at_goal):<{at_goal}}|{mark * beyond}"
         return f"{label:<{labels}}  {amount(number, unit):>{amounts}}  {bar}"
 
     for label, number in bars:
-        yield row(label, number, "#"), "red" if number > goal else "green"
-    yield row("goal", goal, "-"), ""
+        yield bar_row(label, number, "#"), "red" if number > goal else "green"
+    yield bar_row("goal", goal, "-"), ""
     for label, number in ours:
-        yield row(label, number, "="), ""
+        yield bar_row(label, number, "="), ""
 
 
 def _ring_with_legend(keys: Sequence[RingKey], columns: int) -> list[str]:
@@ -74,7 +74,7 @@ def _ring_with_legend(keys: Sequence[RingKey], columns: int) -> list[str]:
         f"{MOVES} is a cart that moves.",
         "2 is a cart that stays on n2.",
     )
-    ring, room = _ring(keys), columns - RING_COLUMNS - 3
+    ring, room = _draw_ring(keys), columns - RING_COLUMNS - 3
     is_beside = room >= LEGEND_MIN
     legend = [
         line
@@ -89,7 +89,7 @@ def _ring_with_legend(keys: Sequence[RingKey], columns: int) -> list[str]:
     ]
 
 
-def _ring(keys: Sequence[RingKey]) -> list[str]:
+def _draw_ring(keys: Sequence[RingKey]) -> list[str]:
     """Fill the cells of a circle with evenly chosen keys, clockwise from the top."""
     rows, columns = range(-RING_RADIUS, RING_RADIUS + 1), range(-2 * RING_RADIUS - 1, 2 * RING_RADIUS + 2)
     cells = [(x, y) for x, y in product(columns, rows) if abs(math.hypot(x / 2, y) - RING_RADIUS) < 0.7]

@@ -37,24 +37,26 @@ class Executor:
         """Return the result of the first of these parts. Meanwhile, call `on_news` when an activity comes."""
         part = wanted[0]
 
-        def note(activity: Activity) -> None:
+        def record_activity(activity: Activity) -> None:
             self.activities[part.name] = activity
             on_news()
 
         if part.name not in self.results:
-            self.results[part.name] = self.run(part, note)
+            self.results[part.name] = self.run(part, record_activity)
         return self.results[part.name]
 
-    def run(self, part: Part, tell: Callable[[Activity], object]) -> Check:
+    def run(self, part: Part, on_activity: Callable[[Activity], object]) -> Check:
         began = told_at = time.monotonic()
 
-        def pulse() -> None:
+        def report_if_due() -> None:
             nonlocal told_at
             if time.monotonic() - told_at >= NEWS_S:
                 told_at = time.monotonic()
-                tell(Activity(min(self.runner.random_runs, part.runs), METER.hotspot(), told_at - began))
+                on_activity(
+                    Activity(min(self.runner.random_runs, part.runs), METER.hotspot(), told_at - began)
+                )
 
-        with METER.pulsing(pulse):
+        with METER.pulsing(report_if_due):
             result = self.runner.run(part)
         self.verify()
         return result

@@ -27,18 +27,20 @@ def still_valid(known: PartResults, text: str) -> dict[str, Check]:
     for name, result in known.results.items():
         found = result.failure.counterexample if result.failure else None
         if result.passed:
-            valid[name] = replace(result, printed=_moved(result.printed, lines), digest=digest(text))
-        elif result.failure and found and not names_a_line(result):
-            found = replace(found, printed=_moved(found.printed, lines))
+            valid[name] = replace(
+                result, printed=_renumber_prints(result.printed, lines), digest=digest(text)
+            )
+        elif result.failure and found and not depends_on_line_numbers(result):
+            found = replace(found, printed=_renumber_prints(found.printed, lines))
             valid[name] = replace(result, failure=replace(result.failure, counterexample=found))
     return valid
 
 
-def has_same_results(old: str, new: str) -> bool:
+def differs_only_in_layout(old: str, new: str) -> bool:
     return _moved_lines(old, new) is not None
 
 
-def names_a_line(result: Check) -> bool:
+def depends_on_line_numbers(result: Check) -> bool:
     """Return whether this is a failure that a new comment outdates, such as a crash."""
     found = result.failure.counterexample if result.failure else None
     return not result.passed and (found is None or isinstance(found.violation, v.Crash))
@@ -65,5 +67,5 @@ def _moved_lines(old: str, new: str) -> dict[int, int] | None:
     return lines
 
 
-def _moved(printed: Prints, lines: Mapping[int, int]) -> Prints:
+def _renumber_prints(printed: Prints, lines: Mapping[int, int]) -> Prints:
     return replace(printed, lines=tuple(replace(one, line=lines.get(one.line, 0)) for one in printed.lines))

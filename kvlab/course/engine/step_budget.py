@@ -172,31 +172,31 @@ def run_counted(path: Path, tasks: Tasks | None = None) -> ModuleType:
         _WAIT: METER.wait,
         _CALLS: METER.calls,
     }
-    return execute(path, MODULE, builtins_for(tasks) | counters, _compiled)
+    return execute(path, MODULE, builtins_for(tasks) | counters, _compile_with_counters)
 
 
 @lru_cache(maxsize=4)
-def _compiled(text: str, path: str) -> CodeType:
+def _compile_with_counters(text: str, path: str) -> CodeType:
     tree = parsed(text, path)
     for node in list(ast.walk(tree)):
         match node:
             case ast.FunctionDef() | ast.AsyncFunctionDef():
                 calls = ast.Subscript(ast.Name(_CALLS, ast.Load()), ast.Constant(node.name), ast.Store())
                 count = ast.AugAssign(calls, ast.Add(), ast.Constant(1))
-                step = ast.Expr(_call(_STEP, node))
+                step = ast.Expr(_call_node(_STEP, node))
                 node.body[:0] = ast.copy_location(count, node), ast.copy_location(step, node)
             case ast.For() | ast.comprehension(is_async=0):
-                node.iter = _call(_LOOP, node.iter, node.iter, ast.Name(_TICKS, ast.Load()))
+                node.iter = _call_node(_LOOP, node.iter, node.iter, ast.Name(_TICKS, ast.Load()))
             case ast.While() | ast.AsyncFor():
-                node.body.insert(0, ast.copy_location(ast.Expr(_call(_STEP, node)), node))
+                node.body.insert(0, ast.copy_location(ast.Expr(_call_node(_STEP, node)), node))
             case ast.comprehension():
-                node.ifs.insert(0, _call(_STEP, node.iter))
+                node.ifs.insert(0, _call_node(_STEP, node.iter))
             case ast.Lambda():
-                node.body = ast.BoolOp(ast.And(), [_call(_STEP, node), node.body])
+                node.body = ast.BoolOp(ast.And(), [_call_node(_STEP, node), node.body])
             case ast.Await():
-                node.value = ast.BoolOp(ast.And(), [_call(_WAIT, node), node.value])
+                node.value = ast.BoolOp(ast.And(), [_call_node(_WAIT, node), node.value])
     return compile(ast.fix_missing_locations(tree), path, "exec", dont_inherit=True)
 
 
-def _call(name: str, at: ast.AST, *arguments: ast.expr) -> ast.expr:
+def _call_node(name: str, at: ast.AST, *arguments: ast.expr) -> ast.expr:
     return ast.copy_location(ast.Call(ast.Name(name, ast.Load()), [*arguments], []), at)

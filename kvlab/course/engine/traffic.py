@@ -40,17 +40,17 @@ def recording(world: SimWorld) -> Iterator[list[Message]]:
     """Collect the messages that arrive during this block, with those that a `hold` takes."""
     messages: list[Message] = []
 
-    def note(sender: str, receiver: str, frame: Frame) -> None:
+    def record_arrival(sender: str, receiver: str, frame: Frame) -> None:
         messages.append(Message(world.loop.now * 1000, sender, receiver, frame))
 
-    world.network.on_arrival = note
+    world.network.on_arrival = record_arrival
     try:
         yield messages
     finally:
         world.network.on_arrival = None
 
 
-def with_its_cause(budget: OverBudget, messages: Sequence[Message]) -> OverBudget:
+def with_costliest_method(budget: OverBudget, messages: Sequence[Message]) -> OverBudget:
     """Name the method with the largest share of these messages. Only bytes tell a call from its answer."""
     groups: dict[tuple[str, bool], list[Message]] = defaultdict(list)
     for message in messages:
@@ -58,12 +58,12 @@ def with_its_cause(budget: OverBudget, messages: Sequence[Message]) -> OverBudge
         method = message.kind.rpartition("_")[0] if is_answer else message.kind  # without _ok or _no
         groups[method, is_answer and budget.cost == "bytes"].append(message)
 
-    def amount(part: Sequence[Message]) -> int:
+    def cost_of(part: Sequence[Message]) -> int:
         return sum(len(message.payload) for message in part) if budget.cost == "bytes" else len(part)
 
-    if not amount(messages):
+    if not cost_of(messages):
         return budget
-    (method, is_answer), heaviest = max(groups.items(), key=lambda group: amount(group[1]))
-    largest = max(heaviest, key=lambda message: amount([message]))
-    share = amount(heaviest) / amount(messages)
+    (method, is_answer), heaviest = max(groups.items(), key=lambda group: cost_of(group[1]))
+    largest = max(heaviest, key=lambda message: cost_of([message]))
+    share = cost_of(heaviest) / cost_of(messages)
     return replace(budget, method=method, is_answer=is_answer, share=share, at_ms=largest.at_ms)

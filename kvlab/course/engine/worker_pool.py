@@ -32,20 +32,20 @@ class _Worker:
 class WorkerPool(Executor):
     """While you wait for one part, the other workers run those that you'll want later."""
 
-    def __init__(self, here: Executor, size: int, *, whole: bool, current: str) -> None:
+    def __init__(self, local: Executor, size: int, *, whole: bool, current: str) -> None:
         """`whole`: parts after a failure are wanted too. `current`: the milestone that the reader is at."""
-        super().__init__(here.runner, here.verify)
-        self._here, self._whole, self._current = here, whole, current
+        super().__init__(local.runner, local.verify)
+        self._local, self._whole, self._current = local, whole, current
         self._workers: list[_Worker] = []
         self._given: dict[Part, _Worker] = {}
         with suppress(OSError):
             for _ in range(size):
-                self._workers.append(self._fork())
+                self._workers.append(self._fork_worker())
 
     def result(self, wanted: Sequence[Part], on_news: Callable[[], object]) -> Check:
         part = wanted[0]
         while part.name not in self.results:
-            self._give_work(wanted)
+            self._assign_idle_workers(wanted)
             if not self._workers or (part in self._given and self._given[part] not in self._workers):
                 return super().result(wanted, on_news)
             self._receive()
@@ -57,7 +57,7 @@ class WorkerPool(Executor):
         worker = self._given.get(part)
         if not self._whole:
             for other in [one for one in self._workers if one is not worker]:
-                self._end(other)
+                self._kill_worker(other)
         while worker in self._workers and worker.part is not None:
             self._receive()
         if worker in self._workers:
@@ -65,16 +65,16 @@ class WorkerPool(Executor):
                 worker.connection.send((part, True))
                 check: Check = worker.connection.recv()
                 return check
-            self._end(worker)
+            self._kill_worker(worker)
         return super().explained(part)
 
     def close(self) -> None:
         for worker in [*self._workers]:
-            self._end(worker)
+            self._kill_worker(worker)
 
-    def _give_work(self, wanted: Sequence[Part]) -> None:
+    def _assign_idle_workers(self, wanted: Sequence[Part]) -> None:
         idle = [worker for worker in self._workers if worker.part is None]
-        waiting = by_urgency(self._waiting(wanted), wanted[0], self._current)
+        waiting = sort_by_urgency(self._waiting(wanted), wanted[0], self._current)
         for worker, part in zip(idle, waiting, strict=False):
             worker.part, self._given[part] = part, worker
             with suppress(OSError):  # it has ended, and `_receive` will notice that
@@ -100,30 +100,30 @@ class WorkerPool(Executor):
             try:
                 news = worker.connection.recv()
             except (EOFError, OSError):
-                self._end(worker)
+                self._kill_worker(worker)
                 continue
             if isinstance(news, Activity):
                 self.activities[part.name] = news
             else:
                 self.results[part.name], worker.part = news, None
 
-    def _end(self, worker: _Worker) -> None:
+    def _kill_worker(self, worker: _Worker) -> None:
         self._workers.remove(worker)
         os.kill(worker.pid, signal.SIGKILL)
         os.waitpid(worker.pid, 0)
         worker.connection.close()
 
-    def _fork(self) -> _Worker:
+    def _fork_worker(self) -> _Worker:
         ours, theirs = Pipe()
         if (pid := os.fork()) == 0:
             for connection in (ours, *(worker.connection for worker in self._workers)):
                 connection.close()  # or a worker would never notice that the grader has ended
-            _serve(self._here, theirs)
+            _serve_parts(self._local, theirs)
         theirs.close()
         return _Worker(pid, ours)
 
 
-def by_urgency(waiting: Sequence[Part], first: Part, current: str) -> list[Part]:
+def sort_by_urgency(waiting: Sequence[Part], first: Part, current: str) -> list[Part]:
     """Sort the parts to begin. After the `first` one comes the current milestone, which will likely fail.
 
     Once the chapter's own milestones are done, the long parts come next. So all workers end together.
@@ -133,10 +133,10 @@ def by_urgency(waiting: Sequence[Part], first: Part, current: str) -> list[Part]
     return sorted(waiting, key=lambda part: (part != first, -part.runs))
 
 
-def _serve(here: Executor, connection: Connection) -> NoReturn:
+def _serve_parts(local: Executor, connection: Connection) -> NoReturn:
     """Any error ends the worker. The grader then runs that part itself, and reports the same error."""
 
-    def tell(activity: Activity) -> None:
+    def send_activity(activity: Activity) -> None:
         try:
             connection.send(activity)
         except OSError:  # this runs inside the reader's code, which might catch it
@@ -145,6 +145,6 @@ def _serve(here: Executor, connection: Connection) -> NoReturn:
     try:
         while True:
             part, explains = connection.recv()
-            connection.send(here.explained(part) if explains else here.run(part, tell))
+            connection.send(local.explained(part) if explains else local.run(part, send_activity))
     finally:
         os._exit(1)

@@ -20,7 +20,7 @@ from msgspec.structs import replace
 from kvlab import stages
 from kvlab.course.engine.harness import CheckedCluster, CheckFailed, CheckRun, no_answer, too_slow
 from kvlab.course.engine.step_budget import METER
-from kvlab.course.engine.traffic import Message, with_its_cause
+from kvlab.course.engine.traffic import Message, with_costliest_method
 from kvlab.course.mydb.check_thresholds import COPY_MS, NOTICE_S, QUICK_MS
 from kvlab.course.mydb.hint_search import TABLES, HintPlace, has_hint
 from kvlab.course.verdict import CheckOutcome, Measurement
@@ -113,9 +113,9 @@ class Harness:
                 limit=measurement.goal,
                 unit=measurement.unit,
             )
-            budget = with_its_cause(budget, sample.messages)
+            budget = with_costliest_method(budget, sample.messages)
             if sample.smaller is not None:
-                early = with_its_cause(budget, sample.smaller.messages)
+                early = with_costliest_method(budget, sample.smaller.messages)
                 if (early.method, early.is_answer) == (
                     budget.method,
                     budget.is_answer,

@@ -51,7 +51,7 @@ def progress_bar(verdict: Verdict) -> str:
     return f"[{'#' * verdict.progress.reached:.<{len(required(verdict))}}]"
 
 
-def above_a_report(verdict: Verdict) -> str:
+def report_heading(verdict: Verdict) -> str:
     """Say that the current milestone had passed before. Also name it, if its report doesn't."""
     current, first = verdict.progress.current, verdict.first
     if current is None or first is None or first.failure is None:
@@ -76,7 +76,7 @@ def so_far(result: Check | None) -> str:
 
 def task_lines(milestone: Milestone, label: str, columns: int) -> Iterator[tuple[str, str]]:
     """Yield a milestone's sentence, example and API, with their colors."""
-    yield from _paragraph(f"{label}: {milestone.rule}", "bold", columns)
+    yield from _wrap_in_color(f"{label}: {milestone.rule}", "bold", columns)
     if milestone.example:
         yield "", ""
         yield from ((f"    {row}", "") for row in milestone.example.splitlines())
@@ -92,13 +92,13 @@ def next_lines(verdict: Verdict, columns: int) -> Iterator[tuple[str, str]]:
         return
     result = verdict.progress.optional if verdict.passed else verdict.first
     if verdict.progress.reached and not verdict.passed:
-        yield from _paragraph(
+        yield from _wrap_in_color(
             f"ok  {verdict.progress.milestones[verdict.progress.reached - 1].rule}", "green", columns
         )
     yield "", ""
     yield from task_lines(milestone, OPTIONAL if verdict.passed else "Next", columns)
     yield "", ""
-    yield from _paragraph(so_far(result), "", columns)
+    yield from _wrap_in_color(so_far(result), "", columns)
     if verdict.passed and result is not None and result.measurement is not None:
         yield from bar_lines(result.measurement, columns)
 
@@ -106,12 +106,12 @@ def next_lines(verdict: Verdict, columns: int) -> Iterator[tuple[str, str]]:
 def optional_lines(verdict: Verdict, columns: int) -> Iterator[tuple[str, str]]:
     """Yield what a file that passes all checks does in the optional milestone."""
     if verdict.progress.optional is not None and verdict.progress.optional.passed:
-        yield from _paragraph(
+        yield from _wrap_in_color(
             f"The optional milestone passes too: {verdict.progress.optional.rule}", "green", columns
         )
     elif verdict.passed:
         yield from next_lines(verdict, columns)
 
 
-def _paragraph(text: str, color: str, columns: int) -> list[tuple[str, str]]:
+def _wrap_in_color(text: str, color: str, columns: int) -> list[tuple[str, str]]:
     return [(row, color) for row in wrapped(text, columns=columns).splitlines()]

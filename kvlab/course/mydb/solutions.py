@@ -29,7 +29,9 @@ def solution_text(step: int, milestone: float = math.inf) -> str:
     """Return the file after so many milestones of this step, or after all of them."""
     if milestone == 0:
         return solution_text(step - 1)
-    return "".join(f"{line.text}\n" for line in _source() if line.first <= (step, milestone) <= line.last)
+    return "".join(
+        f"{line.text}\n" for line in _read_source_lines() if line.first <= (step, milestone) <= line.last
+    )
 
 
 def hint_with_our_lines(step: int, done: int, functions: Sequence[str]) -> ExerciseHint:
@@ -46,19 +48,23 @@ def hint_with_our_lines(step: int, done: int, functions: Sequence[str]) -> Exerc
 
 
 @cache
-def _source() -> list[_SourceLine]:
+def _read_source_lines() -> list[_SourceLine]:
     _, _, source = SOURCE.read_text(encoding="utf-8").partition("\n\n")
     lines = []
     for line in source.splitlines():
         if (found := _LINE.fullmatch(line)) is None:
             raise ValueError(f"a line of source.txt needs a margin, such as `2-7 |` or `6.3- |`: {line}")
-        first = _version(found["first"], default=1)
+        first = _parse_step_and_milestone(found["first"], default=1)
         is_open_ended = found["last"] == ""
-        last = (math.inf, 0) if is_open_ended else _version(found["last"] or found["first"], default=math.inf)
+        last = (
+            (math.inf, 0)
+            if is_open_ended
+            else _parse_step_and_milestone(found["last"] or found["first"], default=math.inf)
+        )
         lines.append(_SourceLine(first, last, found["text"]))
     return lines
 
 
-def _version(margin: str, default: float) -> tuple[int, float]:
+def _parse_step_and_milestone(margin: str, default: float) -> tuple[int, float]:
     step, _, milestone = margin.partition(".")
     return int(step), int(milestone) if milestone else default

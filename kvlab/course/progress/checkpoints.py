@@ -24,7 +24,7 @@ def load(workspace: Workspace | None, exercise: Exercise) -> Checkpoint | None:
     if workspace is None or not exercise.milestones:
         return None
     try:
-        return Checkpoint.from_json(_path(workspace, exercise).read_bytes())
+        return Checkpoint.from_json(_checkpoint_path(workspace, exercise).read_bytes())
     except OSError:
         return Checkpoint()
 
@@ -32,7 +32,7 @@ def load(workspace: Workspace | None, exercise: Exercise) -> Checkpoint | None:
 def save(workspace: Workspace, exercise: Exercise, verdict: Verdict) -> None:
     """Keep the checkpoint that this verdict has brought."""
     if verdict.progress.checkpoint is not None and verdict.progress.checkpoint != load(workspace, exercise):
-        _write(workspace, exercise, verdict.progress.checkpoint)
+        _write_checkpoint(workspace, exercise, verdict.progress.checkpoint)
 
 
 def save_early(workspace: Workspace, exercise: Exercise, status: CheckStatus, text: str) -> None:
@@ -43,11 +43,11 @@ def save_early(workspace: Workspace, exercise: Exercise, status: CheckStatus, te
     elif status.has_passed_its_own and (before := load(workspace, exercise)) is not None:
         passed = tuple(one.name for one in exercise.milestones[: status.own])
         if not set(passed) <= set(before.passed):
-            _write(workspace, exercise, Checkpoint(passed, text))
+            _write_checkpoint(workspace, exercise, Checkpoint(passed, text))
 
 
-def _write(workspace: Workspace, exercise: Exercise, checkpoint: Checkpoint) -> None:
-    path = _path(workspace, exercise)
+def _write_checkpoint(workspace: Workspace, exercise: Exercise, checkpoint: Checkpoint) -> None:
+    path = _checkpoint_path(workspace, exercise)
     part = path.with_suffix(f".{os.getpid()}.part")
     with suppress(OSError):
         path.parent.mkdir(exist_ok=True)
@@ -58,8 +58,8 @@ def _write(workspace: Workspace, exercise: Exercise, checkpoint: Checkpoint) -> 
 
 def forget(workspace: Workspace, exercise: Exercise) -> None:
     with suppress(OSError):
-        _path(workspace, exercise).unlink()
+        _checkpoint_path(workspace, exercise).unlink()
 
 
-def _path(workspace: Workspace, exercise: Exercise) -> Path:
+def _checkpoint_path(workspace: Workspace, exercise: Exercise) -> Path:
     return workspace.folder / CACHE / f"{exercise.key}.json"

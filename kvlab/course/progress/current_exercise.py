@@ -35,11 +35,11 @@ def chosen(workspace: Workspace, typed: Key | None) -> Exercise:
     """Return this exercise. None: the one that the reader is working on."""
     if typed is not None:
         return find_exercise(resolved(typed))
-    here = _in_current_folder(workspace)
+    here = _exercise_of_current_folder(workspace)
     if here is not None and here.key not in workspace.built():
         return here
     last, own = _saved_last(workspace), way(workspace.progress())
-    if own.is_writing and (last is None or not _is_beside_the_place(workspace, last)):
+    if own.is_writing and (last is None or not _is_side_work(workspace, last)):
         return find_exercise(own.here.key_on(own.track))
     if own.track is Track.MYDB:
         return _on_track_of_mydb(workspace, last, own)
@@ -60,7 +60,7 @@ def _on_track_of_mydb(workspace: Workspace, last: Exercise | None, own: Way) -> 
     return last or find_exercise(MYDB[-1])
 
 
-def _is_beside_the_place(workspace: Workspace, exercise: Exercise) -> bool:
+def _is_side_work(workspace: Workspace, exercise: Exercise) -> bool:
     """Return whether this is work that moves no place: a project, a change in code that had passed, or
     code of the other track that doesn't pass yet."""
     stop = stop_of(exercise.key, "build", {})
@@ -75,7 +75,7 @@ def _is_beside_the_place(workspace: Workspace, exercise: Exercise) -> bool:
     return file in edited and workspace.piece(exercise) in edited[edited.index(file) :]
 
 
-def _in_current_folder(workspace: Workspace) -> Exercise | None:
+def _exercise_of_current_folder(workspace: Workspace) -> Exercise | None:
     here = Path.cwd()
     for folder in workspace_files.folders(workspace.folder):
         if here.is_relative_to(folder):

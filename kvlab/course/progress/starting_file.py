@@ -39,7 +39,7 @@ def begin(workspace: Workspace, exercise: Exercise) -> bool:
     with locked(folder):
         is_new = not (folder / exercise.piece).exists() or _was_copied_too_early(workspace, exercise)
         if is_new:
-            _copy(workspace, exercise, ours=False, is_unasked=True)
+            _copy_starting_file(workspace, exercise, ours=False, is_unasked=True)
         elif _came_with_the_workspace(workspace, exercise):
             workspace.note(exercise.key, FROM, f"{OURS} {workspace.version(exercise)}")
             return True
@@ -51,10 +51,10 @@ def reset(workspace: Workspace, exercise: Exercise, *, ours: bool = False) -> Pa
     workspace.keep_track()
     (folder := workspace.chapter_folder(exercise)).mkdir(parents=True, exist_ok=True)
     with locked(folder):
-        return _copy(workspace, exercise, ours=ours)
+        return _copy_starting_file(workspace, exercise, ours=ours)
 
 
-def yours_before(workspace: Workspace, exercise: Exercise) -> Exercise | None:
+def readers_previous_step(workspace: Workspace, exercise: Exercise) -> Exercise | None:
     """Return the step before, if the reader has a file of it. A copy that they only looked at is none."""
     before = exercise.previous
     return before if before and (workspace.has_begun(before) or _passes(workspace, before)) else None
@@ -125,9 +125,11 @@ def _was_copied_too_early(workspace: Workspace, exercise: Exercise) -> bool:
     return not same_code(copy, read_text(workspace.piece(before)))
 
 
-def _copy(workspace: Workspace, exercise: Exercise, *, ours: bool, is_unasked: bool = False) -> Path | None:
+def _copy_starting_file(
+    workspace: Workspace, exercise: Exercise, *, ours: bool, is_unasked: bool = False
+) -> Path | None:
     target = workspace.chapter_folder(exercise) / exercise.piece
-    if not ours and (before := yours_before(workspace, exercise)):
+    if not ours and (before := readers_previous_step(workspace, exercise)):
         code, source = workspace.piece(before).read_bytes(), YOURS
     else:
         code, source = exercise.starter_text.encode(), f"{OURS} {CHOSEN}" if ours else OURS

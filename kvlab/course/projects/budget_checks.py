@@ -10,7 +10,7 @@ from statistics import median
 
 from kvlab.copies import Key
 from kvlab.course.engine.harness import CALM, CheckedCluster, CheckRun
-from kvlab.course.engine.traffic import recording, with_its_cause
+from kvlab.course.engine.traffic import recording, with_costliest_method
 from kvlab.course.projects.project_file import ProjectCheck
 from kvlab.course.projects.scripted_checks import read_everywhere, restart_all, stocked
 from kvlab.explain import violation as v
@@ -101,7 +101,9 @@ def idle(check_run: CheckRun, _: ProjectCheck) -> None:
                 cost="messages", what=what, value=math.ceil(sent), limit=most, unit="messages"
             )
             raise shop.failure(
-                with_its_cause(busy, [one for one in traffic if one.at_ms > shop.world.at_ms() - IDLE_MS])
+                with_costliest_method(
+                    busy, [one for one in traffic if one.at_ms > shop.world.at_ms() - IDLE_MS]
+                )
             )
 
 
@@ -115,7 +117,7 @@ def messages(check_run: CheckRun, _: ProjectCheck) -> None:
             what = "the traffic for each change, with the answers"
             busy = v.OverBudget(cost="messages", what=what, value=sent, limit=most, unit="messages")
             changes = shop.write_ops
-            raise shop.failure(with_its_cause(busy, [one for one in traffic if one.op in changes]))
+            raise shop.failure(with_costliest_method(busy, [one for one in traffic if one.op in changes]))
 
 
 def time(check_run: CheckRun, _: ProjectCheck) -> None:

@@ -51,11 +51,11 @@ def shares(check_run: CheckRun, _: ProjectCheck) -> None:
 def pays(check_run: CheckRun, _: ProjectCheck) -> None:
     with check_run.ready_cluster() as shop:
         for (node, other, *_rest), key in zip(turns(check_run.nodes), shop.new_keys(KEYS), strict=False):
-            shop.pay_again(key, node, (b"50.00",))
+            shop.try_stale_cas(key, node, (b"50.00",))
             for _again in range(3):
                 before = shop.right(key)[0]
                 shop.update(key, node)
-                shop.pay_again(key, other, before)
+                shop.try_stale_cas(key, other, before)
                 shop.read(key, node)
 
 

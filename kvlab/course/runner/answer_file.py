@@ -34,7 +34,7 @@ class AnswerReader:
         self.results: dict[str, Check] = {}
         self.questions: FileQuestions | None = None
 
-    def read_on(self) -> None:
+    def read_new_lines(self) -> None:
         if not self._path.exists():
             return
         with self._path.open("rb") as file:
@@ -44,9 +44,9 @@ class AnswerReader:
         for line in lines:
             if line.startswith(self._secret):
                 with suppress(msgspec.MsgspecError):
-                    self._note(msgspec.json.decode(line.removeprefix(self._secret), type=Answer))
+                    self._record_answer(msgspec.json.decode(line.removeprefix(self._secret), type=Answer))
 
-    def _note(self, answer: Answer) -> None:
+    def _record_answer(self, answer: Answer) -> None:
         if answer.verdict is not None:
             self.verdicts.append(answer.verdict)
         self.status = answer.status or self.status

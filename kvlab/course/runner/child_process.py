@@ -111,7 +111,7 @@ class GraderProcess:
             deadline = threading.Timer(wait_s + 5, self.kill)
             try:
                 deadline.start()
-                with _exiting_on_hangup(), _reporting(report, answer):
+                with _exiting_on_hangup(), _reporting_status(report, answer):
                     self._process.communicate(msgspec.json.encode(whole), timeout=None)
             finally:
                 deadline.cancel()
@@ -120,7 +120,7 @@ class GraderProcess:
             stderr.seek(max(0, stderr.seek(0, os.SEEK_END) - 4000))
             words = "\n".join(stderr.read().decode(errors="replace").strip().splitlines()[-5:])
             where = traceback.read_text(encoding="utf-8", errors="replace") if traceback.exists() else None
-            answer.read_on()
+            answer.read_new_lines()
             code = self._process.returncode
             return GraderOutput(tuple(answer.verdicts), words, where, code, answer.results, answer.questions)
 
@@ -154,15 +154,15 @@ def _exiting_on_hangup() -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def _reporting(report: Report | None, answer: AnswerReader) -> Iterator[None]:
+def _reporting_status(report: Report | None, answer: AnswerReader) -> Iterator[None]:
     ended = threading.Event()
 
-    def look() -> None:
+    def report_until_ended() -> None:
         while report is not None and not ended.wait(REPORT_S):
-            answer.read_on()
+            answer.read_new_lines()
             report(answer.status)
 
-    thread = threading.Thread(target=look, daemon=True)
+    thread = threading.Thread(target=report_until_ended, daemon=True)
     thread.start()
     try:
         yield

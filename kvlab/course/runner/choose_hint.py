@@ -27,14 +27,14 @@ _ATTACHED = re.compile(r"[*-] |\d+\. | {4}")
 """A list or a piece of code belongs to the paragraph before it."""
 
 
-def depend_on_verdict(exercise: Exercise) -> TypeGuard[Piece]:
+def has_hints_by_part(exercise: Exercise) -> TypeGuard[Piece]:
     """Return whether the hints of this exercise change from part to part."""
     return isinstance(exercise, Piece) and bool(exercise.parts)
 
 
 def hints_for(exercise: Exercise, verdict: Verdict | None) -> Sequence[ExerciseHint]:
     """Return the hints that fit this verdict's first failure. Their number is always the same."""
-    if not depend_on_verdict(exercise) or verdict is None or verdict.first is None:
+    if not has_hints_by_part(exercise) or verdict is None or verdict.first is None:
         return exercise.hints
     parts = in_parts(verdict)
     number, stuck = next((at, part) for at, (part, checks) in enumerate(parts, 1) if verdict.first in checks)
@@ -51,7 +51,10 @@ def hints_for(exercise: Exercise, verdict: Verdict | None) -> Sequence[ExerciseH
     nudge = read_toml(exercise.file(NUDGES), dict[int, str])[number].strip()
     return [
         ExerciseHint(f"{first.title} ({stuck.title})", nudge),
-        *(ExerciseHint(hint.title, _without(hint.text, done - unfinished)) for hint in others),
+        *(
+            ExerciseHint(hint.title, _without_paragraphs_about(hint.text, done - unfinished))
+            for hint in others
+        ),
     ]
 
 
@@ -81,7 +84,7 @@ def _functions_by_check(exercise: Piece) -> dict[str, list[str]]:
     }
 
 
-def _without(text: str, functions: Collection[str]) -> str:
+def _without_paragraphs_about(text: str, functions: Collection[str]) -> str:
     """Leave out the paragraphs about these functions, unless nothing would be left."""
     kept, is_wanted = [], True
     for paragraph in text.split("\n\n"):

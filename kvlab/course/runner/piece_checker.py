@@ -132,7 +132,7 @@ class PieceChecker:
         if verdict.broken:
             said = f"the checks can't begin with this file: {verdict.broken}"
             return replace(verdict, broken="", problem=Failure(got=said, file=self.piece.name))
-        checks = [_unusable(check) if check.name in names else check for check in verdict.checks]
+        checks = [_blame_piece(check) if check.name in names else check for check in verdict.checks]
         return replace(verdict, checks=tuple(checks))
 
     def check(self, module: ModuleType) -> None:
@@ -153,13 +153,13 @@ class PieceChecker:
         for name, check in checks.items():
             if name in self.options.only or not self.options.only:
                 self.guard.begin()
-                self.checks.append(self._counted(name, check, module))
+                self.checks.append(self._run_and_isolate(name, check, module))
                 self.on_check(self.checks[-1])
         if self.excused and self._no_mistake_yet:  # no check about the wrong function has found the mistake
             first = self.excused[0]
             self.checks = [first if done.name == first.name else done for done in self.checks]
 
-    def _counted(self, name: str, check: Callable[[], object], module: ModuleType) -> Check:
+    def _run_and_isolate(self, name: str, check: Callable[[], object], module: ModuleType) -> Check:
         """Run a check, and let it fail only for a mistake in what it's about. With `only`, any counts."""
         about = substitute_solution.functions(self.exercise, getattr(check, "about", ()))
         call_log.setup.known_wrong = not self.options.only and not self.wrong.isdisjoint(about)
@@ -187,7 +187,7 @@ class PieceChecker:
         call_log.setup.ours, call_log.setup.shrink = ours, False
         try:
             with warnings.catch_warnings(action="ignore"):
-                return self._outcome(check, "")[0] is CheckOutcome.PASSED
+                return self._run_and_judge(check, "")[0] is CheckOutcome.PASSED
         finally:
             call_log.setup.ours = ()
 
@@ -211,7 +211,7 @@ class PieceChecker:
         call_log.begin()
         begun = time.perf_counter()
         with unawaited.tracking_coroutines() as noted:
-            outcome, failure = self._outcome(check, likely)
+            outcome, failure = self._run_and_judge(check, likely)
             is_wrong = outcome not in (CheckOutcome.PASSED, CheckOutcome.TO_DO)
             forgotten = unawaited.unawaited_call(self.piece, self.text, noted) if is_wrong else None
         if failure is None:
@@ -256,11 +256,11 @@ class PieceChecker:
         """Return whether this check passes if the objects can't share anything."""
         call_log.setup.apart = True
         try:
-            return self._outcome(check, "")[0] is CheckOutcome.PASSED
+            return self._run_and_judge(check, "")[0] is CheckOutcome.PASSED
         finally:
             call_log.setup.apart = False
 
-    def _outcome(self, check: Callable[[], object], likely: str) -> tuple[CheckOutcome, Failure | None]:
+    def _run_and_judge(self, check: Callable[[], object], likely: str) -> tuple[CheckOutcome, Failure | None]:
         printed: deque[str] = deque(maxlen=PRINTED_MAX)
         try:
             with _printing_to(printed) if self.options.restricted else contextlib.nullcontext():
@@ -284,7 +284,7 @@ class PieceChecker:
                     "the order of a set, or data that objects share (a class attribute, a default argument).",
                 )
             case checking.Wrong():
-                return CheckOutcome.FAILED, _guessed(error.failure, error.guess or guess)
+                return CheckOutcome.FAILED, _with_guess(error.failure, error.guess or guess)
             case Endless():
                 return CheckOutcome.ENDLESS, with_call_log(loader.failure_of(error.error))
             case call_log.Unwritten():
@@ -303,19 +303,19 @@ class PieceChecker:
         if line_of(error, self.piece):
             failure = loader.failure_of(load_file.failed(error, self.piece))
             failure = with_call_log(failure, error_hints.likely(failure.got))
-            return CheckOutcome.RAISED, _guessed(failure, guess, type(error))
+            return CheckOutcome.RAISED, _with_guess(failure, guess, type(error))
         place = f"{self.exercise.checks_file.name}, line {line_of(error, self.exercise.checks_file)}"
         return CheckOutcome.OURS, with_call_log(Failure(got=load_file.described(error), why=place))
 
 
-def _guessed(failure: Failure, guess: str, raised: type[BaseException] | None = None) -> Failure:
+def _with_guess(failure: Failure, guess: str, raised: type[BaseException] | None = None) -> Failure:
     """Add a guess and the symptom that decides about it, unless the mistake is known already."""
     if failure.likely or not guess or not (symptom := symptom_matching.symptom(failure, raised)):
         return failure
     return replace(failure, likely=guess, symptom=symptom)
 
 
-def _unusable(check: Check) -> Check:
+def _blame_piece(check: Check) -> Check:
     """Turn an error in kvlab's code into a failure of the piece that caused it."""
     assert check.failure is not None
     failure = replace(
@@ -331,9 +331,9 @@ def _unusable(check: Check) -> Check:
 def _printing_to(printed: deque[str]) -> Iterator[None]:
     """Collect what the piece prints. In the simulator, a line begins with the name of its node."""
 
-    def take(line: str) -> None:
+    def record_line(line: str) -> None:
         lived = life.get()
         printed.append(f"{lived.node}: {line}" if isinstance(lived, Life) else line)
 
-    with Lines(take) as lines, contextlib.redirect_stdout(lines), contextlib.redirect_stderr(lines):
+    with Lines(record_line) as lines, contextlib.redirect_stdout(lines), contextlib.redirect_stderr(lines):
         yield

@@ -146,7 +146,7 @@ class DesignChecker:
                 on_activity()
                 self._record_result(executor, remaining[0], executor.result(remaining, on_activity))
             results = [self._counted[part] for part in group if part in self._counted]
-            self._done.append(combine_results(results) if results else _not_tried(group[0]))
+            self._done.append(combine_results(results) if results else _not_tried_result(group[0]))
         if self._continues_after_failure:
             self.on_status(self._status())
 
@@ -190,7 +190,7 @@ class DesignChecker:
 
     def _verdict_of(self, done: Sequence[Check]) -> Verdict:
         """Return the verdict for these results of the first groups."""
-        results = (*done, *(_not_tried(group[0]) for group in self._groups[len(done) :]))
+        results = (*done, *(_not_tried_result(group[0]) for group in self._groups[len(done) :]))
         verdict = replace(
             self.exercise.empty_verdict(self.piece, self.options.seed),
             idea=self.exercise.idea,
@@ -204,7 +204,7 @@ class DesignChecker:
         )
 
 
-def _not_tried(part: Part) -> Check:
+def _not_tried_result(part: Part) -> Check:
     return Check(part.check, part.rule, CheckOutcome.NOT_TRIED, milestone=part.milestone)
 
 

@@ -19,7 +19,7 @@ from typing import Self
 
 from msgspec.structs import replace
 
-from kvlab.course.engine.reuse_results import has_same_results, names_a_line
+from kvlab.course.engine.reuse_results import depends_on_line_numbers, differs_only_in_layout
 from kvlab.course.exercise_interface import Exercise
 from kvlab.course.progress import checkpoints
 from kvlab.course.progress.starting_file import earlier_text
@@ -65,7 +65,7 @@ class FileWatcher:
     ) -> None:
         self.workspace, self.exercise, self.piece = workspace, exercise, piece
         self._seed, self._only = seed, only
-        self._progress = None if only else workspace  # a part of the checks is no progress
+        self._progress_workspace = None if only else workspace  # a part of the checks is no progress
         self._saves = Saves(self.piece)
         self.checked_state: object = None
         """The `file_state` that the last `check` was about."""
@@ -99,39 +99,39 @@ class FileWatcher:
             self._busy, self._ready = self._ready or GraderProcess(), None
         process, last_status = self._busy, CheckStatus()
 
-        def meanwhile(status: CheckStatus) -> None:
+        def on_status(status: CheckStatus) -> None:
             nonlocal last_status
             if file_state(self.piece) != state and not self._is_still_useful(status, text):
                 process.kill()
                 return
-            if self._progress and status is not last_status:
+            if self._progress_workspace and status is not last_status:
                 last_status = status
-                checkpoints.save_early(self._progress, self.exercise, status, text)
+                checkpoints.save_early(self._progress_workspace, self.exercise, status, text)
             report(status)
 
         try:
-            version, text = self._version(), read_text(self.piece)
+            version, text = self._file_version(), read_text(self.piece)
             options = interactive_options(self.workspace, self.exercise)
             options = replace(options, seed=self._seed, only=self._only, run_all=whole, caching=caching)
-            verdict = check_piece(self.exercise, self.piece, options, process=process, report=meanwhile)
+            verdict = check_piece(self.exercise, self.piece, options, process=process, report=on_status)
         except (PieceGone, FileNotFoundError):  # some editors remove the file for a moment
             self._saves.new = True
             return None
         finally:
-            self._start_next()
-        if self.is_closed or (state, version) != (file_state(self.piece), self._version()):
+            self._start_next_grader()
+        if self.is_closed or (state, version) != (file_state(self.piece), self._file_version()):
             self._saves.new = True
             return None
         self._save_progress(verdict, version)
         return verdict
 
-    def _version(self) -> str:
+    def _file_version(self) -> str:
         return self.workspace.version(self.exercise) if self.workspace else ""
 
     def _save_progress(self, verdict: Verdict, version: str) -> None:
-        if self._progress and verdict.is_grade:
-            self._progress.note_checked(self.exercise, version, verdict.passed)
-            checkpoints.save(self._progress, self.exercise, verdict)
+        if self._progress_workspace and verdict.is_grade:
+            self._progress_workspace.note_checked(self.exercise, version, verdict.passed)
+            checkpoints.save(self._progress_workspace, self.exercise, verdict)
 
     def _is_still_useful(self, status: CheckStatus, text: str) -> bool:
         """After a new comment, a search on `text` goes on. The next check then reuses its results."""
@@ -139,11 +139,11 @@ class FileWatcher:
             return False
         state = file_state(self.piece)
         with contextlib.suppress(OSError):
-            if state != self.checked_state and has_same_results(text, read_text(self.piece)):
+            if state != self.checked_state and differs_only_in_layout(text, read_text(self.piece)):
                 self.checked_state = state
         return state == self.checked_state
 
-    def _start_next(self) -> None:
+    def _start_next_grader(self) -> None:
         with self._lock, contextlib.suppress(OSError):  # `check` tries again, and then says what's wrong
             if self._busy is not None:
                 self._busy.close()
@@ -176,4 +176,4 @@ def _is_searching(status: CheckStatus) -> bool:
     if status.verdict is None or (first := status.verdict.first) is None:
         return status.runs > 1
     found = first.failure and first.failure.counterexample
-    return bool(found and found.is_random) and not names_a_line(first)
+    return bool(found and found.is_random) and not depends_on_line_numbers(first)

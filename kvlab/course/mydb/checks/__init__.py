@@ -8,7 +8,7 @@ from types import ModuleType
 
 from msgspec.structs import replace
 
-from kvlab.course.engine.fuzz_checks import fuzz, seeds_of, with_promises
+from kvlab.course.engine.fuzz_checks import fuzz, fuzz_seeds, with_promises
 from kvlab.course.engine.harness import CheckFailed
 from kvlab.course.engine.requirements import CheckSpec
 from kvlab.course.engine.step_budget import METER
@@ -48,7 +48,7 @@ def run_fuzzer(harness: Harness, check: CheckSpec, index: int) -> None:
         clocks.require_contexts(harness)
     promises = harness.requirements.promises or (cap.chosen_promise(harness),)
     config = with_promises(replace(harness.config, chance="named"), promises, check)
-    seeds = seeds_of(harness.check_run, check)
+    seeds = fuzz_seeds(harness.check_run, check)
     # A released task keeps its runs, and up to 0.10.0 each file with the starter's docstring got these.
     run_seeds = partial(fuzz, harness.check_run, config, assume_seconds=True)
     if run_seeds([seeds[index]]) is not None:

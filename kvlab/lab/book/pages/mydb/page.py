@@ -143,7 +143,7 @@ class MydbPage(ProjectPage):
         if not verdict.stopped_early:
             rows.append(said(summary(verdict)))
         if not milestone_text.shows_task(verdict):
-            if above := milestone_text.above_a_report(verdict):
+            if above := milestone_text.report_heading(verdict):
                 rows.append(said(above, "yellow" if verdict.progress.has_regressed else ""))
         elif verdict.progress.reached:
             rows.append(said(f"✓ {verdict.progress.milestones[verdict.progress.reached - 1].rule}", "green"))
@@ -192,12 +192,12 @@ class MydbPage(ProjectPage):
             return
         if starting_file.is_from_yours(self._mine, self._of):
             yield Button(f"Begin with our {before.piece}", CallPage(self._reset_to_ours), optional=True)
-        elif starting_file.yours_before(self._mine, self._of):
+        elif starting_file.readers_previous_step(self._mine, self._of):
             yield Button(f"Begin with my {before.piece}", CallPage(self._reset), optional=True)
 
     def _ways_to_start_over(self, verdict: Verdict) -> Iterator[Button]:
         yield Button("Start over", CallPage(self._reset), "Your file is kept as a backup.", optional=True)
-        if before := starting_file.yours_before(self._mine, self._of):
+        if before := starting_file.readers_previous_step(self._mine, self._of):
             yield Button(f"Start over with our {before.piece}", CallPage(self._reset_to_ours), optional=True)
 
     def _passed(self, path: str) -> Iterator[Block]:
