@@ -84,7 +84,7 @@ class Exercise:
 
     @property
     def found_by(self) -> Key:
-        """Return the argument of `find_exercise` that finds it from any process and folder."""
+        """Return the argument with which `find_exercise` finds this exercise, from any process and folder."""
         return self.key
 
     @property

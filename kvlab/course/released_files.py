@@ -67,7 +67,7 @@ def given_files(exercise: Exercise) -> Iterator[tuple[str, str]]:
 
 
 def tests_text(exercise: Exercise) -> str:
-    """Write a test for each check. They are plain functions, so editors put their buttons next to them."""
+    """Return a pytest file with a test for each check. Plain functions get an editor's run buttons."""
     head = (
         f'"""The checks of {exercise.label} as tests, for pytest and for your editor\'s buttons.\n\n'
         f"They check the {exercise.piece} next to this file. Only `kvlab check {exercise.key}` notes your "
@@ -101,9 +101,9 @@ def standalone(lesson: str) -> str:
 
 
 def with_includes(lesson: str) -> str:
-    """Put the code that a lesson includes in its place."""
+    """Replace each include line of a lesson by the code that it names."""
 
-    def code(include: re.Match[str]) -> str:
+    def included_code(include: re.Match[str]) -> str:
         folder, path, first, last = include.groups()
         root = PACKAGE if folder == "kvlab" else chapters_folder().parent / folder
         text = (root / path).read_text(encoding="utf-8")
@@ -111,7 +111,7 @@ def with_includes(lesson: str) -> str:
             text = dedent("".join(text.splitlines(keepends=True)[int(first) - 1 : int(last)]))
         return text.rstrip("\n")
 
-    return INCLUDE.sub(code, lesson)
+    return INCLUDE.sub(included_code, lesson)
 
 
 def is_given(exercise: Exercise, name: str, text: str) -> bool:
@@ -136,7 +136,7 @@ def has_released_content(exercise: Exercise, name: str, text: str) -> bool:
 
 
 def is_older(exercise: Exercise, text: str) -> bool:
-    """Return whether this piece began with the starter of an earlier version. It still has texts of it."""
+    """Return whether a file still has docstrings of an earlier version's starter, so it began as that."""
     found = docstring_digests(text) & set(released(exercise).texts)
     return not found <= {digest(""), *docstring_digests(exercise.starter_text)}
 
@@ -156,7 +156,7 @@ def docstring_digests(text: str) -> frozenset[str]:
 
 
 def checks_named(exercise: Exercise, names: Iterable[str]) -> list[str]:
-    """Return these checks by their names of today. Raises UserError, which lists them, for an unknown one."""
+    """Return the current full names of checks that a user has typed. Raises UserError if one is unknown."""
     known, before = exercise.check_names, released(exercise).checks
     found = []
     for name in names:

@@ -101,7 +101,7 @@ _our_threads: set[int] = set()
 
 @contextmanager
 def around(path: Path) -> Iterator[None]:
-    """Watch this file's code in a `with` block."""
+    """Forbid the code of this file to use files, processes, connections and time.sleep in a `with` block."""
     global _checked_file, _our_threads
     sleep, no_bytecode = time.sleep, sys.dont_write_bytecode
 
@@ -165,6 +165,7 @@ _hooked: list[bool] = []
 
 
 def _audit(event: str, args: tuple[object, ...]) -> None:
+    """Raise PieceFailed if an audit event of Python shows the checked file doing what is forbidden."""
     if event == "builtins.id" or not _checked_file:  # a node's disk calls `id` for each part of a value
         return
     if event == "import" and args[0] in _WRITE_IN_C:
@@ -184,7 +185,7 @@ def _audit(event: str, args: tuple[object, ...]) -> None:
 
 
 def _refusal(event: str, args: tuple[object, ...]) -> str | None:
-    """Return why a piece can't do this, or None if it can."""
+    """Return the message that forbids an audit event, or None if the event is allowed."""
     match event:
         case "open":
             path, _, flags = args

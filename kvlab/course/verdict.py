@@ -149,7 +149,7 @@ class Check(msgspec.Struct, frozen=True):
 
     @property
     def has_a_run(self) -> bool:
-        """Return whether it has failed in a run that you can watch."""
+        """Return whether the check has failed in a run that the reader can replay."""
         if self.failure is None or (found := self.failure.counterexample) is None:
             return False
         if found.calls:
@@ -159,6 +159,7 @@ class Check(msgspec.Struct, frozen=True):
 
     @property
     def found_mistake(self) -> bool:
+        """Return whether the outcome is anything but "passed" or "not written yet"."""
         return self.outcome not in (CheckOutcome.PASSED, CheckOutcome.TO_DO)
 
 
@@ -193,7 +194,7 @@ class Checkpoint(msgspec.Struct, frozen=True):
 
     @classmethod
     def from_json(cls, stored: bytes | str) -> Checkpoint:
-        """Return an empty one if this is damaged, or from a newer kvlab."""
+        """Decode a checkpoint. Return an empty one if the JSON is damaged, or from a newer kvlab."""
         try:
             return msgspec.json.decode(stored, type=cls)
         except (msgspec.DecodeError, UnicodeError):
@@ -318,12 +319,12 @@ class BaseVerdict(msgspec.Struct, frozen=True, tag=True):
 
     @property
     def is_grade(self) -> bool:
-        """Return whether this depends on the piece alone. Only then may it be saved, or count."""
+        """Return whether the verdict depends on the file alone. Only then may it be saved, or count."""
         return not self.accident and not self.ours
 
     @property
     def ours(self) -> str:
-        """Return the bug of ours that the checks ran into, or "". With one, this verdict isn't a grade."""
+        """Describe the bug of kvlab that the checks ran into, or return "". With one, there is no grade."""
         bugs = [check.failure for check in self.checks if check.outcome is CheckOutcome.OURS]
         return self.broken or next((f"{bug.why}: {bug.got}" for bug in bugs if bug is not None), "")
 
@@ -407,10 +408,12 @@ class CheckStatus(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def passed(self) -> int:
+        """Return how many checks or milestones have passed so far."""
         return self.outcomes.count(CheckOutcome.PASSED)
 
     @property
     def has_passed_its_own(self) -> bool:
+        """Return whether the step's new milestones have all passed, and nothing has failed so far."""
         return 0 < self.own <= self.passed == len(self.outcomes)
 
 

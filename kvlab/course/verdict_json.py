@@ -162,7 +162,7 @@ def _gradescope_tests(verdict: Verdict) -> Iterator[dict[str, object]]:
 
 
 def _without_points(test: dict[str, object]) -> dict[str, object]:
-    """Return a test that only informs, because a person has given the points of its chapter."""
+    """Return a Gradescope test with its points removed, because a teacher has graded by hand."""
     is_passed = test.get("status") == "passed"
     return test | {
         "score": 0,

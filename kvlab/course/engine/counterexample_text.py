@@ -26,7 +26,7 @@ COLORS = {
 
 
 def counterexample_lines(check: Check, columns: int, rows: int | None) -> list[tuple[str, str]]:
-    """Return lines with their colors. Without a limit on `rows`, they also tell the run step by step."""
+    """Format a failed check as (text, color) lines. Without a limit on `rows`, add the run's steps."""
     assert check.failure is not None
     found = check.failure.counterexample
     assert found is not None
@@ -50,7 +50,7 @@ def counterexample_lines(check: Check, columns: int, rows: int | None) -> list[t
 
 
 def lines_before_the_trace(check: Check, columns: int) -> list[tuple[str, str]]:
-    """Return the first lines of `counterexample_lines`, as far as the trace can't change them."""
+    """Return the (text, color) lines to show for a failure while its trace is still being computed."""
     found = check.failure.counterexample if check.failure else None
     rows = []
     if found is not None and has_final_headline(found):
@@ -61,11 +61,12 @@ def lines_before_the_trace(check: Check, columns: int) -> list[tuple[str, str]]:
 
 
 def in_color(rows: Sequence[Row]) -> list[tuple[str, str]]:
+    """Convert rows of a report to (text, color) pairs."""
     return [(row.text, COLORS.get(row.role, "")) for row in rows]
 
 
 def _figure(check: Check, found: Counterexample, columns: int, rows: int | None) -> list[Row]:
-    """Return the largest figure that fits. A number that meets its goal isn't what has failed."""
+    """Return the largest chart of the check's measurement that fits. Empty if it meets its goal."""
     measurement = check.measurement
     if measurement is None or measurement.value <= measurement.goal:
         return []

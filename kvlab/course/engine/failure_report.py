@@ -73,7 +73,7 @@ def report_failure(
 
 
 def retrace_failure(check_run: CheckRun, failure: Failure, piece: Path) -> Failure:
-    """Replay an explained failure, because the lines of its file have moved."""
+    """Replay a cached failure, and return it with the current line numbers of the reader's file."""
     old = failure.counterexample
     assert old is not None
     new = unexplained(old.violation, piece)
@@ -98,11 +98,12 @@ def _warning_notes(piece: Path) -> tuple[Note, ...]:
 
 
 def cluster_line(config: ClusterConfig, piece: Path) -> StartCluster:
+    """Return the `cluster` line of a scenario that starts the reader's file with these settings."""
     return StartCluster(piece.name, StartCluster.of(config).given)
 
 
 def merge_waits(lines: Sequence[Command]) -> list[Command]:
-    """Make one `wait` of several in a row."""
+    """Return the commands with each series of `wait`s merged into one."""
     commands: list[Command] = []
     for line in lines:
         if commands and isinstance(line, Wait) and isinstance(last := commands[-1], Wait):
@@ -115,6 +116,7 @@ def merge_waits(lines: Sequence[Command]) -> list[Command]:
 def _counterexample(
     check_run: CheckRun, failure: CheckFailed, commands: Sequence[Command], piece: Path, explains: bool
 ) -> Counterexample:
+    """Return a failure's counterexample. With `explains`, replay the commands to trace its lines."""
     found = failure.counterexample or unexplained(failure.violation, piece)
     if explains and failure.replays and failure.outcome not in (CheckOutcome.TO_DO, CheckOutcome.OURS):
         config = failure.config or check_run.config
@@ -134,6 +136,7 @@ def _counterexample(
 
 
 def _story(failure: CheckFailed, has_events: bool) -> str:
+    """Return the sentence that describes a failure's situation, or "" if it would add nothing."""
     story = failure.story
     if not story or story in (CALM, AS_WRITTEN) or (failure.is_random and has_events):
         return ""
@@ -142,6 +145,7 @@ def _story(failure: CheckFailed, has_events: bool) -> str:
 
 
 def _abridged_lines(lines: Sequence[str], is_cut_at_random: bool) -> tuple[str, ...]:
+    """Shorten a scenario for a report: keep its first and last lines, and cut each long line."""
     if len(lines) > CALL_LOG_MAX and is_cut_at_random:
         return ()  # the mistake can be anywhere in a run that wasn't shortened, so its end says nothing
     if len(lines) > CALL_LOG_MAX:
@@ -150,7 +154,7 @@ def _abridged_lines(lines: Sequence[str], is_cut_at_random: bool) -> tuple[str, 
 
 
 def _commands_for_failed_key(check_run: CheckRun, failure: CheckFailed) -> Sequence[Command]:
-    """Return the run without the customers of other keys, if it still fails at its last line."""
+    """Return a failure's commands without the requests for other keys, if the run still fails then."""
     if failure.key is None:
         return failure.lines
     lines = [one for one in failure.lines if not isinstance(one, Put | Get) or one.key == failure.key]

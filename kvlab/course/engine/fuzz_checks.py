@@ -25,12 +25,14 @@ OUTCOMES = {Kind.BROKEN: CheckOutcome.RAISED, Kind.OURS: CheckOutcome.OURS}
 
 
 def random_runs(check_run: CheckRun, spec: CheckSpec) -> None:
+    """Fuzz the required promises under a check's faults. Raises CheckFailed."""
     config = with_promises(check_run.config, check_run.requirements.promises, spec)
     if undecided := fuzz(check_run, config, fuzz_seeds(check_run, spec)):
         raise undecided
 
 
 def with_promises(config: ClusterConfig, names: Sequence[str], spec: CheckSpec) -> ClusterConfig:
+    """Return the config with these promises in place of the design's, under the check's faults."""
     promises = tuple(Promised(name, spec.faults) for name in (*names, DENIED))
     return replace(config, stage=replace(stages.find(config.stage), promises=promises))
 
@@ -58,12 +60,14 @@ def fuzz(
 
 
 def _shrunk_failure(check_run: CheckRun, bad: Judged, work: float) -> CheckFailed:
+    """Shrink a failed run of the fuzzer with at most this much `work`, and return its failure."""
     runs = (run for run in [bad])
     (small,) = find_counterexample(runs, work=work, apart=check_run.afterwards, earlier=check_run.earlier)
     return _failure_of(small)
 
 
 def _failure_of(run: Judged) -> CheckFailed:
+    """Convert a failed or undecided run of the fuzzer to a CheckFailed."""
     faults = dict.fromkeys([*run.plan.faults, *(["loss"] if run.plan.losses else [])])
     story = "a random run with " + (f"these faults: {', '.join(faults)}" if faults else "no fault at all")
     lines = run.plan.commands()[1:]

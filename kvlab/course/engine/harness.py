@@ -92,6 +92,7 @@ def crashed(error: PieceError | events.NodeFault, story: str, lines: Sequence[Co
 
 
 def no_answer(result: Result, client: str = "") -> v.NoAnswer:
+    """Return the violation for a request that failed or got no response."""
     return v.NoAnswer(
         key=v.text(result.key),
         node=result.via,
@@ -103,6 +104,7 @@ def no_answer(result: Result, client: str = "") -> v.NoAnswer:
 
 
 def too_slow(result: Result, limit_ms: float, client: str = "") -> v.TooSlow:
+    """Return the violation for a request whose response took longer than the limit."""
     key, took_ms = v.text(result.key), result.took_ms
     return v.TooSlow(
         key=key, node=result.via, client=client, request=result.kind, took_ms=took_ms, limit_ms=limit_ms
@@ -126,7 +128,7 @@ class CheckRun:
         seed: int | None = None,
         earlier: Earlier = NO_EARLIER_FILE,
     ) -> None:
-        """`seed` chooses keys and values. None: the cluster's seed does. `earlier` is only for the report."""
+        """Begin a check. `seed` chooses keys and values (None: the cluster's). `earlier` is for reports."""
         self.earlier = earlier
         self.requirements, self.config = requirements, config
         self.nodes = [NodeName(member.node) for member in config.members()]
@@ -144,7 +146,7 @@ class CheckRun:
 
     @contextmanager
     def afterwards(self) -> Iterator[None]:
-        """Work on a failure's report. The outcome is certain, so no step and no error here may change it."""
+        """Isolate the work on a failure's report, so that its steps and errors can't change the outcome."""
         try:
             with METER.apart():
                 yield
@@ -160,6 +162,7 @@ class CheckRun:
 
     @contextmanager
     def new_cluster(self) -> Iterator[CheckedCluster]:
+        """Start a cluster for a `with` block. Turn a crash or a hang of the design into CheckFailed."""
         cluster = CheckedCluster(self)
         try:
             cluster.world.run(cluster.world.start())
@@ -177,7 +180,7 @@ class CheckRun:
             self.printed += cluster.world.print_log.prints()
 
     def require_service(self) -> None:
-        """Raise the first miss, if too many requests got no answer in time."""
+        """Raise the first missed request's failure, if too few requests got a response in time."""
         for tally in (self.calm, self.troubled):
             served = tally.asked - len(tally.misses)
             if 100 * served < self.requirements.ok_percent * tally.asked:
@@ -222,12 +225,13 @@ class CheckedCluster:
             self._faults.append(event)
 
     def failure(self, violation: v.Violation, *ending: Command, key: Key | None = None) -> CheckFailed:
-        """`ending`: lines that fail if you run them now."""
+        """Return a CheckFailed with the commands so far, and then `ending`: those that show the violation."""
         failure = CheckFailed(violation, self.situation, [*self.lines, *ending])
         failure.key, failure.printed = key, self.world.print_log.prints()
         return failure
 
     def crash(self, error: PieceError | events.NodeFault) -> CheckFailed:
+        """Return the CheckFailed for an error in the reader's code, with the commands so far."""
         failure = crashed(error, self.situation, self.lines)
         failure.printed = self.world.print_log.prints()
         if self.question is not None and isinstance(crash := failure.violation, v.Crash):
@@ -243,6 +247,7 @@ class CheckedCluster:
     # -- any line --------------------------------------------------------------------------------
 
     def do(self, *commands: Command) -> None:
+        """Run and record these commands of a scenario. Raises CheckFailed if one fails or a node crashes."""
         for command in commands:
             self.lines.append(command)
             self.last_step = self.world.run(self.session.do(command))
@@ -257,7 +262,7 @@ class CheckedCluster:
         self.judge(report.failure)
 
     def judge(self, step_failure: StepFailure | None) -> None:
-        """Complain about an error in a node, or else about this failure of a line."""
+        """Raise CheckFailed if a node has crashed, or else if a command has failed with `step_failure`."""
         if self._faults:
             raise self.crash(self._faults[0])
         if step_failure is not None:
@@ -271,22 +276,25 @@ class CheckedCluster:
             self.do(Wait(ms))
 
     def recover(self) -> None:
+        """Let as much simulated time pass as a design may take to recover from a fault."""
         self.wait(1000 * self.requirements.recover_s)
 
     def until(self, done: Callable[[], bool], step_ms: int, within_s: int = 0) -> None:
-        """Wait for this. Without `within_s`, no longer than a design may take to recover."""
+        """Let simulated time pass until `done()`, for at most `within_s`, or else the recovery time."""
         ends_ms = self.world.at_ms() + 1000 * (within_s or self.requirements.recover_s)
         while not done() and self.world.at_ms() < ends_ms:
             self.wait(step_ms)
 
     def cut(self, side: Nodes) -> None:
+        """Partition the network between these nodes and all others."""
         self.do(Partition((tuple(side), tuple(node for node in self.check_run.nodes if node not in side))))
 
     def insist(self, command: Put | Get) -> None:
+        """Retry a request until it succeeds, or until the recovery time is up."""
         self.until(lambda: self.ask(command).outcome is Outcome.OK, step_ms=100)
 
     def ask(self, command: Put | Get | Delete) -> Result:
-        """Make a request that may fail."""
+        """Send a request, and return its result. Neither a failure nor a slow response counts as a miss."""
         self.do(command)
         assert isinstance(self.session.last, Result)
         if isinstance(command, Put):
@@ -297,6 +305,7 @@ class CheckedCluster:
     # -- customers -------------------------------------------------------------------------------
 
     def new_keys(self, count: int) -> list[Key]:
+        """Choose random keys that this cluster hasn't used, and expect each to be missing."""
         kind = b"card" if self.requirements.cas else b"cart"
         unused = [key for number in range(1, 1000) if (key := b"%b:%d" % (kind, number)) not in self._latest]
         keys = self.check_run.random.sample(unused, count)
@@ -311,21 +320,22 @@ class CheckedCluster:
         return f"{random.choice(GROCERIES)}-{number}".encode()
 
     def right(self, key: Key) -> list[Value]:
-        """Return what a read may find."""
+        """Return the values that a correct read of this key may find."""
         return [*self._latest.setdefault(key, {None: ()}).values(), *self.maybe[key]]
 
     def is_right(self, key: Key, found: Value) -> bool:
-        """Siblings are right if each one is. Whether one is missing, only `check all-siblings` can tell."""
+        """Return whether a read may find this value. Only `check all-siblings` notices a missing sibling."""
         right = self.right(key)
         if found and self.requirements.has_siblings:
             return set(found) <= {value for values in right for value in values}
         return found in right
 
     def write(self, key: Key, via: NodeName, value: bytes | None = None) -> Result:
+        """Put this value, or a new one, through a node. Later reads are checked against it."""
         return self._put_and_track(Put(key, value or self.new_value(), via))
 
     def update(self, key: Key, via: NodeName) -> Result:
-        """Change a key as this project's customers do: with `cas`, if it has that."""
+        """Give a key a new value: with compare-and-set if the task has that, or else with a put."""
         old, *others = self.right(key)
         if not self.requirements.cas or others:
             return self.write(key, via)
@@ -336,7 +346,7 @@ class CheckedCluster:
         return result
 
     def try_stale_cas(self, key: Key, via: NodeName, old: Value) -> None:
-        """Try a payment with a value that the card doesn't have."""
+        """Send a compare-and-set whose `old` value is outdated. Raises CheckFailed if it succeeds."""
         if old in self.right(key):
             return
         current = v.texts(self.right(key)[0])
@@ -345,6 +355,7 @@ class CheckedCluster:
             raise self.failure(paid, Expect(ResultIs("!=", "ok")), key=key)
 
     def _put_and_track(self, put: Put) -> Result:
+        """Send a put, and update the values that later reads of its key may find."""
         self.right(put.key)
         if self.requirements.has_siblings:
             self._read_before(put)
@@ -357,12 +368,13 @@ class CheckedCluster:
         return result
 
     def _read_before(self, put: Put) -> None:
-        """A write replaces only what its customer has read. All else may stay, as a sibling."""
+        """Read the key before a put, and allow each value that the read missed to stay as a sibling."""
         seen = self.ask(Get(put.key, put.via)).values
         latest = self._latest[put.key].values()
         self.maybe[put.key] += [values for values in latest if not set(values) <= set(seen)]
 
     def read(self, key: Key, via: NodeName) -> Result:
+        """Get a key through a node. Raises CheckFailed if the value is wrong."""
         result, right = self._timed_request(Get(key, via)), self.right(key)
         if result.outcome is Outcome.OK and not self.is_right(key, result.values):
             self.lines.pop()  # the `expect` is that read. A second one might find it repaired
@@ -372,7 +384,7 @@ class CheckedCluster:
         return result
 
     def _timed_request(self, command: Put | Get) -> Result:
-        """Make a request that should get its answer in time."""
+        """Send a request, and count it as a miss if it fails or is too slow."""
         result = self.ask(command)
         tally = self.check_run.calm if self.situation == CALM else self.check_run.troubled
         tally.asked += 1
@@ -401,6 +413,7 @@ class CheckedCluster:
         self._latest = {key: self._agreed_value(key) for key in self._latest}
 
     def _agreed_value(self, key: Key) -> dict[NodeName | None, Value]:
+        """Return a key's new entry for `_latest`, once all its copies are the same."""
         copies = self.copies(key)
         return {None: copies[0][1]} if copies else self._latest[key]  # all its replicas may be dead
 
@@ -436,6 +449,7 @@ class CheckedCluster:
         return [node for node, value in self.stored(key) if value]
 
     def _disagreement(self) -> CheckFailed | None:
+        """Return the failure for the first copy that differs from the right value, or None."""
         for key in self._latest:
             stored = self.copies(key)
             wanted = next((value for _, value in stored if self.is_right(key, value)), self.right(key)[0])

@@ -28,21 +28,24 @@ def measurement_lines(measurement: Measurement, columns: int) -> list[tuple[str,
 
 
 def bar_lines(measurement: Measurement, columns: int) -> list[tuple[str, str]]:
+    """Draw a measurement as an indented bar chart, and return its (text, color) lines."""
     return [(f"{INDENT}{line}".rstrip(), color) for line, color in _bars(measurement, columns - len(INDENT))]
 
 
 def ring_lines(measurement: Measurement, columns: int) -> list[str]:
+    """Draw the hash ring of a measurement with its legend, indented."""
     return [f"{INDENT}{line}".rstrip() for line in _ring_with_legend(measurement.ring, columns - len(INDENT))]
 
 
 def in_words(measurement: Measurement) -> str:
+    """Return two sentences that state a measurement and its goal."""
     what, unit = measurement.what, measurement.unit
     goal = f"The goal is at most {amount(measurement.goal, unit)}."
     return f"{what[:1].upper()}{what[1:]}: {amount(measurement.value, unit)}. {goal}"
 
 
 def _bars(measurement: Measurement, columns: int) -> Iterator[tuple[str, str]]:
-    """Draw a | through all bars at the goal. A bar goes past it exactly if its number does."""
+    """Yield (text, color) bars, with a | at the goal. A bar passes the | exactly if its number does."""
     goal, unit = measurement.goal, measurement.unit
     bars = measurement.bars or (("yours", measurement.value),)
     ours = [measurement.ours] if measurement.ours else []

@@ -34,7 +34,7 @@ class Executor:
         self.activities: dict[str, Activity] = {}
 
     def result(self, wanted: Sequence[Part], on_news: Callable[[], object]) -> Check:
-        """Return the result of the first of these parts. Meanwhile, call `on_news` when an activity comes."""
+        """Return the result of the first of these parts, and run it if needed. Call `on_news` on progress."""
         part = wanted[0]
 
         def record_activity(activity: Activity) -> None:
@@ -46,6 +46,7 @@ class Executor:
         return self.results[part.name]
 
     def run(self, part: Part, on_activity: Callable[[Activity], object]) -> Check:
+        """Run one part, report its progress to `on_activity`, and verify that the file hasn't cheated."""
         began = told_at = time.monotonic()
 
         def report_if_due() -> None:
@@ -62,9 +63,10 @@ class Executor:
         return result
 
     def explained(self, part: Part) -> Check:
+        """Return a part's result with its failure shrunk and traced, and verify as `run` does."""
         result = self.runner.explained(part)
         self.verify()
         return result
 
     def close(self) -> None:
-        """End all work that no caller waits for."""
+        """Stop any parts that still run in the background. This class has none."""

@@ -15,7 +15,7 @@ from kvlab.world.print_capture import Prints
 
 
 def still_valid(known: PartResults, text: str) -> dict[str, Check]:
-    """Return the results that this text would get too, by the name of their part.
+    """Return those cached results that also hold for the file's new text, by the name of their part.
 
     A failure keeps its old digest, because its trace still has the old lines.
     """
@@ -41,7 +41,7 @@ def differs_only_in_layout(old: str, new: str) -> bool:
 
 
 def depends_on_line_numbers(result: Check) -> bool:
-    """Return whether this is a failure that a new comment outdates, such as a crash."""
+    """Return whether a result is a failure, such as a crash, that moving a line makes outdated."""
     found = result.failure.counterexample if result.failure else None
     return not result.passed and (found is None or isinstance(found.violation, v.Crash))
 

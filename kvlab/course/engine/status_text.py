@@ -13,6 +13,7 @@ SHRINKING = "A random run has failed. Making it short enough to read ..."
 
 
 def so_far(status: CheckStatus, *, has_milestones: bool) -> str:
+    """Return the sentence that says how many checks or milestones have passed so far."""
     noun = "milestones" if has_milestones else "checks"
     if status.passed == status.total:
         return f"All {status.total} {noun} pass."
@@ -36,6 +37,7 @@ def now_checking(status: CheckStatus) -> str:
 
 
 def about_hotspot(hotspot: Hotspot) -> str:
+    """Return the sentences that tell the reader which function makes the checks slow."""
     times = "once" if hotspot.calls == 1 else f"{hotspot.calls:,} times"
     turns = hotspot.steps - hotspot.calls
     about = f"{turns / 1_000_000:,.0f} million" if turns >= 2_000_000 else f"{round(turns, -4):,}"
@@ -45,6 +47,7 @@ def about_hotspot(hotspot: Hotspot) -> str:
 
 
 def elapsed(seconds: float) -> str:
+    """Format the seconds that the checks have run, or return "" during the first few."""
     return f" {int(seconds)} s" if seconds >= SHOWN_FROM_S else ""
 
 
@@ -54,12 +57,13 @@ def progress_bar(status: CheckStatus) -> str:
 
 
 def has_final_headline(found: Counterexample) -> bool:
-    """Return whether the trace will leave this headline as it is."""
+    """Return whether a counterexample's headline will stay the same once its failure is traced."""
     if isinstance(found.violation, v.Crash) and found.violation.is_a_bad_result:
         return False
     return not found.is_random and not isinstance(found.violation, v.FailedExpectation | v.BrokenPromise)
 
 
 def while_tracing(check: Check) -> str:
+    """Return the message to show while a failure is being shrunk or traced."""
     found = check.failure and check.failure.counterexample
     return SHRINKING if found and found.is_random else TRACING

@@ -59,6 +59,7 @@ class Meter:
         self.begin("", 0)
 
     def begin(self, file: str, steps: int) -> None:
+        """Reset the budget to this many steps, for the code of this file."""
         self._file, self._steps, self.left = file, steps, steps
         self._stretch = steps // STRETCHES
         self._batch_size = max(1, min(BATCH_MAX, self._stretch // 100))
@@ -87,7 +88,7 @@ class Meter:
 
     @contextmanager
     def apart(self) -> Iterator[None]:
-        """Give this block its own steps. Whether they run out doesn't matter afterwards."""
+        """Give a `with` block a fresh budget of steps, and restore the old budget afterwards."""
         before = vars(self).copy()
         self.begin(self._file, self._steps)
         try:
@@ -164,7 +165,7 @@ class CountedHost(NodeHost):
 
 
 def run_counted(path: Path, tasks: Tasks | None = None) -> ModuleType:
-    """Run a node's file. Raises PieceError."""
+    """Execute a design's file with step counters compiled in, and return its module. Raises PieceError."""
     counters = {
         _TICKS: METER.ticks,
         _STEP: METER.ticks.__next__,
@@ -199,4 +200,5 @@ def _compile_with_counters(text: str, path: str) -> CodeType:
 
 
 def _call_node(name: str, at: ast.AST, *arguments: ast.expr) -> ast.expr:
+    """Return the syntax tree of a call to `name`, with the source position of `at`."""
     return ast.copy_location(ast.Call(ast.Name(name, ast.Load()), [*arguments], []), at)

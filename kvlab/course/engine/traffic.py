@@ -31,7 +31,7 @@ class Message(NamedTuple):
 
     @property
     def op(self) -> str:
-        """The client's operation that has caused it."""
+        """Return the ID of the client's operation that caused the message."""
         return self.frame.op
 
 
@@ -51,7 +51,10 @@ def recording(world: SimWorld) -> Iterator[list[Message]]:
 
 
 def with_costliest_method(budget: OverBudget, messages: Sequence[Message]) -> OverBudget:
-    """Name the method with the largest share of these messages. Only bytes tell a call from its answer."""
+    """Add to a budget's violation the method that causes the largest share of the messages or bytes.
+
+    Only a budget of bytes counts a call and its answer apart.
+    """
     groups: dict[tuple[str, bool], list[Message]] = defaultdict(list)
     for message in messages:
         is_answer = isinstance(message.frame.body, Invoked)

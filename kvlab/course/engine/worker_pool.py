@@ -33,7 +33,7 @@ class WorkerPool(Executor):
     """While you wait for one part, the other workers run those that you'll want later."""
 
     def __init__(self, local: Executor, size: int, *, whole: bool, current: str) -> None:
-        """`whole`: parts after a failure are wanted too. `current`: the milestone that the reader is at."""
+        """Fork `size` workers. `whole`: go on after a failure. `current`: the reader's milestone."""
         super().__init__(local.runner, local.verify)
         self._local, self._whole, self._current = local, whole, current
         self._workers: list[_Worker] = []
@@ -53,7 +53,7 @@ class WorkerPool(Executor):
         return self.results[part.name]
 
     def explained(self, part: Part) -> Check:
-        """Ask the worker that has found the failure, because it still has the run."""
+        """Get a part's traced failure from the worker that found it, because that still has the run."""
         worker = self._given.get(part)
         if not self._whole:
             for other in [one for one in self._workers if one is not worker]:
@@ -92,6 +92,7 @@ class WorkerPool(Executor):
         return waiting
 
     def _receive(self) -> None:
+        """Wait for messages from the busy workers, and record their progress or results."""
         busy = [(worker, worker.part) for worker in self._workers if worker.part is not None]
         ready = wait([worker.connection for worker, _ in busy])
         for worker, part in busy:
@@ -124,7 +125,7 @@ class WorkerPool(Executor):
 
 
 def sort_by_urgency(waiting: Sequence[Part], first: Part, current: str) -> list[Part]:
-    """Sort the parts to begin. After the `first` one comes the current milestone, which will likely fail.
+    """Sort parts by when to start them: `first`, and then the `current` milestone, which likely fails.
 
     Once the chapter's own milestones are done, the long parts come next. So all workers end together.
     """
@@ -134,7 +135,10 @@ def sort_by_urgency(waiting: Sequence[Part], first: Part, current: str) -> list[
 
 
 def _serve_parts(local: Executor, connection: Connection) -> NoReturn:
-    """Any error ends the worker. The grader then runs that part itself, and reports the same error."""
+    """Run each part that the grader sends, and send its result back. This is a worker's main loop.
+
+    Any error ends the worker. The grader then runs that part itself, and reports the same error.
+    """
 
     def send_activity(activity: Activity) -> None:
         try:

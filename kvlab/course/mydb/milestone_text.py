@@ -16,11 +16,12 @@ REGRESSED = "This milestone has passed before, and fails now"
 
 
 def required(verdict: Verdict) -> list[MilestoneResult]:
+    """Return the results of the milestones that count for points."""
     return [milestone for milestone in verdict.progress.milestones if milestone.check]
 
 
 def current_milestone(verdict: Verdict) -> Milestone | None:
-    """Return the one to work on. If all checks pass, that may be the optional one."""
+    """Return the first milestone that doesn't pass, which may be the optional one. None if it didn't run."""
     current = verdict.progress.current
     if current is None or current.outcome is CheckOutcome.NOT_TRIED:
         return None
@@ -44,6 +45,7 @@ def position(verdict: Verdict) -> str:
 
 
 def all_passed(verdict: Verdict) -> str:
+    """Return the words that say how many milestones and checks pass, when all do."""
     return f"{len(required(verdict))} milestones and all {len(verdict.checks)} checks pass"
 
 
@@ -52,7 +54,7 @@ def progress_bar(verdict: Verdict) -> str:
 
 
 def report_heading(verdict: Verdict) -> str:
-    """Say that the current milestone had passed before. Also name it, if its report doesn't."""
+    """Return the line above a failure: that its milestone has regressed, or its rule, or ""."""
     current, first = verdict.progress.current, verdict.first
     if current is None or first is None or first.failure is None:
         return ""
@@ -64,7 +66,7 @@ def report_heading(verdict: Verdict) -> str:
 
 
 def so_far(result: Check | None) -> str:
-    """Say what the file does in a milestone that it doesn't pass."""
+    """Describe how the reader's file fails a milestone, in one line. "" if it doesn't fail."""
     if result is None or result.failure is None:
         return ""
     if (found := result.failure.counterexample) is not None:

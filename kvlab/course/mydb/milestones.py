@@ -13,7 +13,7 @@ from kvlab.course.verdict import Check, Checkpoint, MilestoneProgress, Milestone
 
 
 def progress_from(results: Sequence[Check]) -> MilestoneProgress:
-    """Return the progress that these results show: one for each milestone of a step."""
+    """Summarize the results of a step's milestones, one for each, as a MilestoneProgress."""
     return MilestoneProgress(
         milestones=tuple(MilestoneResult(one.milestone, one.name, one.rule, one.outcome) for one in results),
         optional=next((result for result in results if not result.name), None),

@@ -26,7 +26,7 @@ class _SourceLine(NamedTuple):
 
 
 def solution_text(step: int, milestone: float = math.inf) -> str:
-    """Return the file after so many milestones of this step, or after all of them."""
+    """Return our solution as it is after this many milestones of a step, or after all of them."""
     if milestone == 0:
         return solution_text(step - 1)
     return "".join(

@@ -109,7 +109,7 @@ class MydbStep(DesignExercise, frozen=True, kw_only=True):
         return self.checks[self.check_names.index(milestone.check)]
 
     def repeated_in(self, later_number: int) -> list[Milestone]:
-        """Return its milestones that the file of the step with this number must still pass."""
+        """Return this step's milestones that the later step with this number checks again."""
         return [one for one in self.milestones if later_number <= (one.until or self.check_of(one).until)]
 
     # -- its checks. They import late, because most commands only list exercises, and need no simulator

@@ -30,13 +30,13 @@ def load(workspace: Workspace | None, exercise: Exercise) -> Checkpoint | None:
 
 
 def save(workspace: Workspace, exercise: Exercise, verdict: Verdict) -> None:
-    """Keep the checkpoint that this verdict has brought."""
+    """Write the verdict's checkpoint to the workspace, if it has a new one."""
     if verdict.progress.checkpoint is not None and verdict.progress.checkpoint != load(workspace, exercise):
         _write_checkpoint(workspace, exercise, verdict.progress.checkpoint)
 
 
 def save_early(workspace: Workspace, exercise: Exercise, status: CheckStatus, text: str) -> None:
-    """Keep what the screen has already said about this text. A new save may end its checks at any moment."""
+    """Save a checkpoint from the status of running checks, because a new edit may end them at any moment."""
     if status.verdict is not None:
         if status.verdict.is_grade:
             save(workspace, exercise, status.verdict)
@@ -57,6 +57,7 @@ def _write_checkpoint(workspace: Workspace, exercise: Exercise, checkpoint: Chec
 
 
 def forget(workspace: Workspace, exercise: Exercise) -> None:
+    """Delete the exercise's checkpoint, if it has one."""
     with suppress(OSError):
         _checkpoint_path(workspace, exercise).unlink()
 

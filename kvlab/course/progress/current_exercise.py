@@ -18,7 +18,7 @@ from kvlab.course.workspace import Workspace, project_in
 
 
 def resolved(typed: Key) -> Key:
-    """Return what `find_exercise` needs. In a workspace, a teacher's project also goes by its name alone."""
+    """Replace the name of a teacher's project in the workspace by its file. Return other keys as is."""
     name = str(typed).lower().replace("_", "-")
     is_file = name.endswith(PROJECT_ENDING) and Path(str(typed)).is_file()
     if is_file or name.isdecimal() or name in (*PROJECTS, *MYDB_STEPS):
@@ -32,7 +32,7 @@ def resolved(typed: Key) -> Key:
 
 
 def chosen(workspace: Workspace, typed: Key | None) -> Exercise:
-    """Return this exercise. None: the one that the reader is working on."""
+    """Return the exercise that the reader has named, or with None the one that they are working on."""
     if typed is not None:
         return find_exercise(resolved(typed))
     here = _exercise_of_current_folder(workspace)
@@ -47,7 +47,7 @@ def chosen(workspace: Workspace, typed: Key | None) -> Exercise:
 
 
 def _on_track_of_mydb(workspace: Workspace, last: Exercise | None, own: Way) -> Exercise:
-    """Return the code that was saved last. If that's a Build that passes, return the next Build to do."""
+    """Return the exercise that was edited `last`. If that's a Build that passes, return the next one."""
     done = workspace.done()
     if last is not None:
         is_build = last.build_chapter is not None or last.starts_as_copy
@@ -61,8 +61,8 @@ def _on_track_of_mydb(workspace: Workspace, last: Exercise | None, own: Way) -> 
 
 
 def _is_side_work(workspace: Workspace, exercise: Exercise) -> bool:
-    """Return whether this is work that moves no place: a project, a change in code that had passed, or
-    code of the other track that doesn't pass yet."""
+    """Return whether editing this exercise leaves the reader's place in the course as it is: a project, code
+    that had passed, or code of the other track that doesn't pass yet."""
     stop = stop_of(exercise.key, "build", {})
     if stop is None or exercise.key in workspace.changed():
         return True

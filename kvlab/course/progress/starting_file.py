@@ -47,7 +47,7 @@ def begin(workspace: Workspace, exercise: Exercise) -> bool:
 
 
 def reset(workspace: Workspace, exercise: Exercise, *, ours: bool = False) -> Path | None:
-    """Begin a step of mydb again. Returns the backup of the old file, if there was one."""
+    """Replace the reader's file of a step by a new copy. Return the old file's backup, if there is one."""
     workspace.keep_track()
     (folder := workspace.chapter_folder(exercise)).mkdir(parents=True, exist_ok=True)
     with locked(folder):
@@ -94,14 +94,17 @@ def earlier_text(workspace: Workspace | None, exercise: Exercise) -> str:
 
 
 def is_from_yours(workspace: Workspace, exercise: Exercise) -> bool:
+    """Return whether the step's file began as a copy of the reader's own file, and not of ours."""
     return YOURS in _origin_words(workspace, exercise)
 
 
 def _origin_words(workspace: Workspace, exercise: Exercise) -> list[str]:
+    """Return the words of the progress file's note on where the step's file was copied from."""
     return workspace.noted().get((exercise.key, FROM), "").split()
 
 
 def _passes(workspace: Workspace, exercise: Exercise) -> bool:
+    """Return whether the reader's file exists, has passed its checks, and hasn't changed since."""
     return (exercise.key, "build") in workspace.done() and bool(workspace.version(exercise))
 
 
@@ -128,6 +131,7 @@ def _was_copied_too_early(workspace: Workspace, exercise: Exercise) -> bool:
 def _copy_starting_file(
     workspace: Workspace, exercise: Exercise, *, ours: bool, is_unasked: bool = False
 ) -> Path | None:
+    """Copy the reader's previous file, or else ours, to this step. Return the old file's backup or None."""
     target = workspace.chapter_folder(exercise) / exercise.piece
     if not ours and (before := readers_previous_step(workspace, exercise)):
         code, source = workspace.piece(before).read_bytes(), YOURS

@@ -21,6 +21,7 @@ class Answer(msgspec.Struct, frozen=True, omit_defaults=True):
     """In place of all else, if the job was to search for them."""
 
     def line(self, secret: str) -> bytes:
+        """Encode the answer as one line of the answer file, with the secret before it."""
         return secret.encode() + msgspec.json.encode(self) + b"\n"
 
 

@@ -42,7 +42,7 @@ def usable_cores() -> int:
 
 
 def ignore(_: CheckStatus) -> None:
-    """The Report of a caller that only waits."""
+    """Discard a status. This is the Report of a caller that only waits."""
 
 
 START = "import gc; gc.disable(); from kvlab.course.runner import grader_main; grader_main.main({!r})"
@@ -80,7 +80,7 @@ class GraderProcess:
     """A process that does one job. Its imports take longer than most checks, so you can start it early."""
 
     def __init__(self, ahead_of: Exercise | None = None) -> None:
-        """`ahead_of`: while it waits for its job, it loads what this exercise's checks need."""
+        """Start the process. While it waits for its job, it loads what the checks of `ahead_of` need."""
         self._stderr = tempfile.TemporaryFile()  # noqa: SIM115  # `close` closes it
         self._used = False
         self._process = subprocess.Popen(
@@ -97,7 +97,7 @@ class GraderProcess:
         return self._process.pid
 
     def run(self, job: Job, report: Report | None = None) -> GraderOutput:
-        """Do this job, and end.
+        """Send a job to the process, wait for it to exit, and return its output.
 
         The job goes in through stdin, because `ps` would show the seed. It contains a new secret each time.
         Only the grader knows it, so a line without it isn't a verdict.
@@ -140,7 +140,7 @@ class GraderProcess:
 
 @contextlib.contextmanager
 def _exiting_on_hangup() -> Iterator[None]:
-    """The grader has its own session, so it would outlive a closed terminal. SystemExit lets us end it."""
+    """Turn SIGHUP and SIGTERM into SystemExit, or the grader's session would outlive a closed terminal."""
     endings = [one for one in (signal.SIGHUP, signal.SIGTERM) if signal.getsignal(one) == signal.SIG_DFL]
     if threading.current_thread() is not threading.main_thread():
         endings = []
@@ -155,6 +155,7 @@ def _exiting_on_hangup() -> Iterator[None]:
 
 @contextlib.contextmanager
 def _reporting_status(report: Report | None, answer: AnswerReader) -> Iterator[None]:
+    """Pass the grader's latest status to `report` from another thread, during a `with` block."""
     ended = threading.Event()
 
     def report_until_ended() -> None:
@@ -179,7 +180,7 @@ def check_piece(
     process: GraderProcess | None = None,
     report: Report | None = None,
 ) -> Verdict:
-    """Check one file in a new process, or in this one. Raises PieceGone, or KvlabError if that has a bug.
+    """Check one file in a grader's process. Raises PieceGone, or KvlabError if the grader has a bug.
 
     Only the checks of a design take long enough to `report` their status.
     """
@@ -231,5 +232,6 @@ def _unfinished(exercise: Exercise, empty: Verdict, output: GraderOutput, limit_
 
 
 def _with_accident(empty: Verdict, what: str) -> Verdict:
+    """Return a verdict that says how the machine kept the checks from finishing. It's no grade."""
     problem = Failure(got=f"the checks couldn't finish: {what}", file=Path(empty.piece).name)
     return replace(empty, problem=problem, accident=what)

@@ -71,7 +71,7 @@ def milestone_to_help_with(verdict: Verdict) -> Milestone:
 
 
 def _functions_by_check(exercise: Piece) -> dict[str, list[str]]:
-    """Return what each check's `@about` names, such as `judge` for Membership.judge."""
+    """Return the functions that each check's `@about` names, such as `judge` for Membership.judge."""
     return {
         check.name: [
             ast.literal_eval(function).rpartition(".")[2]

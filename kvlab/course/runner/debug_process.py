@@ -54,6 +54,7 @@ def debug_design(exercise: Exercise, verdict: Verdict) -> None:
 
 
 def main(found_by: str, verdict_file: str) -> None:
+    """Debug the verdict in this file, and exit. This is the entry point of the debugger's process."""
     signal.signal(signal.SIGINT, signal.SIG_DFL)  # outside the prompt, Ctrl-C ends any loop at once
     sys.unraisablehook = lambda _: None  # after a simulation, unfinished coroutines are normal
     with suppress(Quit):
@@ -63,6 +64,7 @@ def main(found_by: str, verdict_file: str) -> None:
 
 
 def _debug(exercise: DesignExercise, verdict: Verdict) -> None:
+    """Replay the verdict's counterexample in the debugger, or else run its checks again."""
     piece, first = Path(verdict.piece).absolute(), verdict.first
     if first is None or first.failure is None or (found := first.failure.counterexample) is None:
         names = [check.name for check in verdict.checks] if first is None else [first.name]
@@ -75,6 +77,7 @@ def _debug(exercise: DesignExercise, verdict: Verdict) -> None:
 
 
 def _debug_checks(exercise: DesignExercise, piece: Path, seed: int, names: Sequence[str]) -> None:
+    """Run these checks, and open the debugger at each breakpoint() in the reader's file."""
     debugger = NodeDebugger(piece)
     debugger.say(
         f"Running {names[0] if len(names) == 1 else 'the checks'} again, to stop at each breakpoint()."

@@ -118,10 +118,7 @@ class PieceChecker:
         return self._with_blame(verdict) if verdict.ours else verdict
 
     def _with_blame(self, verdict: Verdict) -> Verdict:
-        """Return the verdict with each error in kvlab's code as the piece's failure, if the piece caused it.
-
-        It has, if our solution gets through the same checks with the same seed.
-        """
+        """Blame the piece for errors in kvlab's code, if our solution passes those checks with that seed."""
         solution = self.exercise.solution_file
         names = [check.name for check in verdict.checks if check.outcome is CheckOutcome.OURS]
         if self.piece == solution:
@@ -160,7 +157,7 @@ class PieceChecker:
             self.checks = [first if done.name == first.name else done for done in self.checks]
 
     def _run_and_isolate(self, name: str, check: Callable[[], object], module: ModuleType) -> Check:
-        """Run a check, and let it fail only for a mistake in what it's about. With `only`, any counts."""
+        """Run a check, and excuse a failure that comes from functions it isn't about, except with `only`."""
         about = substitute_solution.functions(self.exercise, getattr(check, "about", ()))
         call_log.setup.known_wrong = not self.options.only and not self.wrong.isdisjoint(about)
         done = self._run_check(name, check, module)
@@ -202,6 +199,7 @@ class PieceChecker:
             sys.modules.update(before)
 
     def _run_check(self, name: str, check: Callable[[], object], module: ModuleType) -> Check:
+        """Run one check, and add the likely mistake and the line to edit to its failure."""
         rule, likely = rule_and_likely(inspect.getdoc(check) or "")
         if self.endless >= (ENDLESS_MAX if self.options.run_all else 1):
             return Check(name, rule, CheckOutcome.NOT_TRIED)
@@ -238,12 +236,14 @@ class PieceChecker:
     def _with_silent_mistake(
         self, check: Callable[[], object], module: ModuleType, failure: Failure
     ) -> Failure:
+        """Add a likely mistake that raises no error: shared data, or a function that is never called."""
         if (unnoticed := shared(self.text)) and (failure.scenario or self._passes_apart(check)):
             # The calls of this object alone don't show the mistake, so we leave them out.
             return replace(failure, likely=unnoticed, trail=(), shared=True)
         return replace(failure, likely=uncalled(self.text, module) or failure.likely)
 
     def _without_doubtful_guess(self, name: str, check: Callable[[], object], failure: Failure) -> Failure:
+        """Remove a failure's guess about its cause, unless its symptom is known to have that cause."""
         # The examples of hypothesis and of the fuzzer change with their versions, so no list can have them.
         if hypothesis_setup.is_property(check) or failure.kind is CallLogKind.OPERATIONS:
             return replace(failure, likely="", symptom="")
@@ -253,7 +253,7 @@ class PieceChecker:
         return failure if known else replace(failure, likely="")
 
     def _passes_apart(self, check: Callable[[], object]) -> bool:
-        """Return whether this check passes if the objects can't share anything."""
+        """Return whether a check passes when the piece's objects are kept from sharing data."""
         call_log.setup.apart = True
         try:
             return self._run_and_judge(check, "")[0] is CheckOutcome.PASSED
@@ -273,7 +273,7 @@ class PieceChecker:
         return CheckOutcome.PASSED, None
 
     def judge(self, error: BaseException, guess: str) -> tuple[CheckOutcome, Failure]:
-        """Return what it means that a check has raised this error."""
+        """Convert the error that a check has raised to its outcome and failure. `guess` is a likely cause."""
         match error:
             case _ if hypothesis_setup.is_flaky(error):
                 return CheckOutcome.FAILED, Failure(
@@ -309,7 +309,7 @@ class PieceChecker:
 
 
 def _with_guess(failure: Failure, guess: str, raised: type[BaseException] | None = None) -> Failure:
-    """Add a guess and the symptom that decides about it, unless the mistake is known already."""
+    """Add a likely cause and the symptom to verify it by, unless the failure has a cause already."""
     if failure.likely or not guess or not (symptom := symptom_matching.symptom(failure, raised)):
         return failure
     return replace(failure, likely=guess, symptom=symptom)

@@ -33,7 +33,7 @@ from kvlab.usercode.load_file import PieceError
 
 
 def _ignore(*_: object) -> None:
-    """The callback of a caller that only waits."""
+    """Do nothing. This is the default of the callbacks."""
 
 
 @dataclass
@@ -83,7 +83,7 @@ class DesignChecker:
         return replace(verdict, seconds=round(time.perf_counter() - begun, 3))
 
     def preview(self, results: Mapping[str, Check]) -> Verdict:
-        """Return the verdict without its trace, and run nothing. `results` reach up to the first failure."""
+        """Return a verdict without a trace from these results, up to the first failure. Run nothing."""
         counted: dict[Part, Check] = {}
         for part in self.parts:
             counted[part] = results[part.name]
@@ -95,6 +95,7 @@ class DesignChecker:
 
     @contextlib.contextmanager
     def _restricted(self) -> Iterator[None]:
+        """Freeze the file's text for a `with` block, and apply restrictions.py if the options say so."""
         watched = restrictions.around(self.piece) if self.options.restricted else contextlib.nullcontext()
         with pinned(filter(Path.is_file, [self.piece])), watched:
             yield
@@ -108,6 +109,7 @@ class DesignChecker:
         return Executor(runner, partial(self._tamper_check.check, self.piece))
 
     def _new_executor(self, known: PartResults | None) -> Executor:
+        """Return the local executor or a pool of workers, with the `known` results that still hold."""
         executor = self._local_executor
         if self.options.cores > 1 and len(self.parts) > 1:
             from kvlab.course.engine.worker_pool import WorkerPool  # a browser has no processes
@@ -140,6 +142,7 @@ class DesignChecker:
         )
 
     def _run_groups(self, executor: Executor) -> None:
+        """Run the parts in order, and add one combined result for each milestone or check to `_done`."""
         for group in self._groups:
             on_activity = partial(self._report_status, executor, group)
             while (remaining := self._remaining_parts()) and remaining[0] in group:
@@ -174,6 +177,7 @@ class DesignChecker:
         )
 
     def _report_status(self, executor: Executor, group: Sequence[Part]) -> None:
+        """Send `on_status` the progress of the running milestone or check, which has these parts."""
         activities = [_activity_of(executor, part) for part in group]
         before = [result.hotspot for part, result in self._counted.items() if part not in group]
         seconds = max(activity.seconds for activity in activities)
@@ -189,7 +193,7 @@ class DesignChecker:
         self.on_status(status)
 
     def _verdict_of(self, done: Sequence[Check]) -> Verdict:
-        """Return the verdict for these results of the first groups."""
+        """Return the verdict for the results of the first milestones or checks. The rest are "not tried"."""
         results = (*done, *(_not_tried_result(group[0]) for group in self._groups[len(done) :]))
         verdict = replace(
             self.exercise.empty_verdict(self.piece, self.options.seed),
@@ -209,6 +213,7 @@ def _not_tried_result(part: Part) -> Check:
 
 
 def _activity_of(executor: Executor, part: Part) -> Activity:
+    """Return how far a part has run, whether it's finished, running or waiting."""
     if (result := executor.results.get(part.name)) is not None:
         return Activity(part.runs, result.hotspot)
     return executor.activities.get(part.name, Activity())

@@ -22,7 +22,7 @@ def search_in_a_process(
     memory_mb: int = MEMORY_MB,
     process: GraderProcess | None = None,
 ) -> FileQuestions:
-    """Return the questions about this text. If the process hangs or dies, there are none, and a reason."""
+    """Make exam questions from the reader's code. If that process hangs or dies, return the reason."""
     limit_s = limit_s or exercise.limit_s
     try:
         with tempfile.TemporaryDirectory(prefix="kvlab-piece-") as folder:

@@ -92,11 +92,12 @@ class ResultCache:
 
 @cache
 def _kvlab_files() -> list[tuple[str, int, int]]:
-    """Return what changes with any update of kvlab. `exact_version` takes longer than most milestones."""
+    """Return the path, size and time of each of kvlab's files. `exact_version` would be much slower."""
     return [*_files_in(Path(kvlab.__file__).parent), *_files_in(chapters_folder())]
 
 
 def _files_in(folder: str | Path) -> Iterator[tuple[str, int, int]]:
+    """Yield the path, size and modification time of each .py and .toml file below a folder."""
     for entry in sorted(os.scandir(folder), key=lambda entry: entry.name):
         if entry.is_dir(follow_symlinks=False) and entry.name != "__pycache__":
             yield from _files_in(entry.path)

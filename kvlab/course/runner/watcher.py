@@ -134,8 +134,8 @@ class FileWatcher:
             checkpoints.save(self._progress_workspace, self.exercise, verdict)
 
     def _is_still_useful(self, status: CheckStatus, text: str) -> bool:
-        """After a new comment, a search on `text` goes on. The next check then reuses its results."""
-        if not _is_searching(status):
+        """Return whether a search on `text` may go on after a save, because only the layout changed."""
+        if not _is_searching(status):  # a single run or a trace may have to be repeated anyway
             return False
         state = file_state(self.piece)
         with contextlib.suppress(OSError):
@@ -172,7 +172,7 @@ class PieceWatcher(FileWatcher):
 
 
 def _is_searching(status: CheckStatus) -> bool:
-    """A single run or a trace isn't worth waiting for: with new line numbers, it may have to be repeated."""
+    """Return whether the grader is in a long search, whose result survives a change of line numbers."""
     if status.verdict is None or (first := status.verdict.first) is None:
         return status.runs > 1
     found = first.failure and first.failure.counterexample
