@@ -6,7 +6,6 @@ that can't be written stops no check, and git ignores the folder.
 
 from __future__ import annotations
 
-import os
 from contextlib import suppress
 from pathlib import Path
 
@@ -15,6 +14,7 @@ import msgspec
 from kvlab.course.exercise_interface import Exercise
 from kvlab.course.verdict import Checkpoint, CheckStatus, Verdict
 from kvlab.course.workspace import Workspace
+from kvlab.text.textfile import write_atomically
 
 CACHE = ".kvlab-cache"
 
@@ -48,12 +48,10 @@ def save_early(workspace: Workspace, exercise: Exercise, status: CheckStatus, te
 
 def _write_checkpoint(workspace: Workspace, exercise: Exercise, checkpoint: Checkpoint) -> None:
     path = _checkpoint_path(workspace, exercise)
-    part = path.with_suffix(f".{os.getpid()}.part")
     with suppress(OSError):
         path.parent.mkdir(exist_ok=True)
         path.with_name(".gitignore").write_text("*\n", encoding="utf-8")
-        part.write_bytes(msgspec.json.encode(checkpoint))
-        part.replace(path)  # in one step, so another window never reads half of it
+        write_atomically(path, msgspec.json.encode(checkpoint))
 
 
 def forget(workspace: Workspace, exercise: Exercise) -> None:

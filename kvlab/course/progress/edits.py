@@ -11,7 +11,6 @@ After a merge, a file can have a line from each computer. Then neither of the tw
 from __future__ import annotations
 
 import contextlib
-import os
 from pathlib import Path
 
 import msgspec
@@ -24,7 +23,7 @@ from kvlab.course.progress.locking import locked
 from kvlab.course.projects.registry import CASES, PROJECTS
 from kvlab.course.verdict import Key
 from kvlab.errors import UserError
-from kvlab.text.textfile import read_text
+from kvlab.text.textfile import read_text, write_atomically
 
 EDITS = ".kvlab-edits"
 _TITLE = "# The code that kvlab has seen here. Commit this file, so a clone goes on at the same step.\n"
@@ -59,9 +58,7 @@ class Edits(msgspec.Struct, frozen=True):
         path, text = self.home / EDITS, _TITLE + "".join(lines)
         with locked(self.home):
             if not path.is_file() or read_text(path) != text:
-                part = path.with_suffix(f".{os.getpid()}.part")
-                part.write_text(text, encoding="utf-8")
-                part.replace(path)  # in one step, so another window never reads half of it
+                write_atomically(path, text.encode())
 
 
 def exercise_files(home: Path) -> dict[Key, Path]:

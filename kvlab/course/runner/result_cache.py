@@ -26,7 +26,7 @@ from kvlab.course.progress import user_state
 from kvlab.course.runner.job import Caching, CheckOptions
 from kvlab.course.verdict import Check, PartResults, Verdict
 from kvlab.script.find_demos import chapters_folder
-from kvlab.text.textfile import read_text
+from kvlab.text.textfile import read_text, write_atomically
 
 FILES_MAX = 50
 """One for each design and seed. The oldest ones go."""
@@ -81,11 +81,10 @@ class ResultCache:
         entry = replace(entry, parts=PartResults(self._text, {**entry.parts.results, **results}))
         if is_final:
             entry = replace(entry, verdict=verdict)
-        folder, unfinished = self._path.parent, self._path.with_suffix(f".{os.getpid()}.part")
+        folder = self._path.parent
         with suppress(OSError):
             folder.mkdir(mode=0o700, parents=True, exist_ok=True)  # it has the reader's homework
-            unfinished.write_bytes(msgspec.json.encode(entry))
-            unfinished.replace(self._path)  # in one step, so another window never reads half of it
+            write_atomically(self._path, msgspec.json.encode(entry))
             for old in sorted(folder.iterdir(), key=lambda file: file.stat().st_mtime_ns)[:-FILES_MAX]:
                 old.unlink()
 

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-import os
-
 from kvlab.course.exercise_interface import Exercise
 from kvlab.course.released_files import given_files
 from kvlab.course.workspace import Workspace, free_name
 from kvlab.errors import UserError
+from kvlab.text.textfile import write_atomically
 
 FILE = "break.scenario"
 
@@ -21,8 +20,6 @@ def save_win(workspace: Workspace, chapter: Exercise, scenario: str) -> str:
     starter = dict(given_files(chapter)).get(FILE, "").encode()
     if target.exists() and (before := target.read_bytes()) not in (data, starter):
         free_name(target).write_bytes(before)
-    part = target.with_suffix(f".{os.getpid()}.part")
-    part.write_bytes(data)
-    part.replace(target)  # in one step, so an interrupted write can't damage the file
+    write_atomically(target, data)
     workspace.note(chapter.key, "break", FILE)
     return f"Saved as {target.relative_to(workspace.folder).as_posix()}."

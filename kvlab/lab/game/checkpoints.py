@@ -12,6 +12,7 @@ from pathlib import Path
 
 from kvlab.course.progress import user_state
 from kvlab.course.workspace import Workspace
+from kvlab.text.textfile import write_atomically
 
 
 class Checkpoints:
@@ -41,8 +42,6 @@ class Checkpoints:
         if text:
             file = files.pop(0)
             file.parent.mkdir(parents=True, exist_ok=True)
-            part = file.with_suffix(f".{os.getpid()}.part")
-            part.write_text(text, encoding="utf-8")
-            part.replace(file)  # in one step, so neither a kill nor a second window can damage it
+            write_atomically(file, text.encode())
         for outdated in files:
             outdated.unlink(missing_ok=True)
