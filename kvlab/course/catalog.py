@@ -56,11 +56,6 @@ def exercises() -> dict[Key, Exercise]:
     return {key: find_exercise(key) for key in keys}
 
 
-def case_of(number: int) -> Case | None:
-    """Return the case of the chapter with this number, if it has one."""
-    return next((case for case in our_cases().values() if number in case.chapters), None)
-
-
 def find_exercise(typed: Key) -> Exercise:
     """Return the exercise with this number or name, or the project in this file. Raises UserError."""
     if isinstance(typed, int) or typed.removeprefix("-").isdecimal():

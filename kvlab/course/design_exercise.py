@@ -48,10 +48,6 @@ class DesignExercise(CheckSuite, Exercise, frozen=True, kw_only=True):
         return self.name
 
     @property
-    def found_by(self) -> str:
-        return self.key
-
-    @property
     def checks_file(self) -> Path:
         return self.path
 

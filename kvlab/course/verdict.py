@@ -355,7 +355,6 @@ class DesignVerdict(BaseVerdict, frozen=True):
 
     @property
     def stopped_early(self) -> bool:
-        """Return whether the checks ended at the first failure. Then the points aren't known."""
         return any(check.outcome is CheckOutcome.NOT_TRIED for check in self.checks)
 
 

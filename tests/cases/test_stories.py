@@ -6,7 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 import kvlab
-from kvlab.course.catalog import case_of, our_cases
+from kvlab.course.catalog import our_cases
 from kvlab.course.chapters import chapter
 from kvlab.course.projects import starters
 from kvlab.course.projects.project import find
@@ -33,7 +33,7 @@ each_case = pytest.mark.parametrize("case", our_cases().values(), ids=our_cases(
 
 
 def test_chapters_1_to_9_each_have_a_case_and_lead_there():
-    assert [case_of(number) for number in range(1, 11)] == [*our_cases().values(), None]
+    assert [case.chapters for case in our_cases().values()] == [(number,) for number in range(1, 10)]
     for number, name in enumerate(our_cases(), start=1):
         assert chapter(number).file("lesson.md").read_text().count(f"(../cases/{name}/story.md)") == 1
 

@@ -12,7 +12,7 @@ from click.testing import CliRunner
 from kvlab.cli import main
 from kvlab.cli.progress.next_step import after_pass, way_back, way_lines
 from kvlab.course import workspace
-from kvlab.course.catalog import case_of, find_exercise
+from kvlab.course.catalog import find_exercise, our_cases
 from kvlab.course.chapters import chapter, chapters
 from kvlab.course.curriculum import FINALE, Step, Stop, path, way
 from kvlab.course.progress import user_state
@@ -42,7 +42,7 @@ def way_after(lines):
 def test_each_chapter_has_the_steps_in_order_and_its_own_case():
     for number in chapters():
         stops = [stop for stop in path() if stop.chapter == number and not stop.again and stop != FINALE]
-        case = case_of(number)
+        case = next((case for case in our_cases().values() if number in case.chapters), None)
         assert [stop.step for stop in stops] == list(Step)[: 4 if case else 3]
         assert [stop.where for stop in stops] == [
             f"Chapter {number}, step {at} of {len(stops)}" for at in range(1, len(stops) + 1)

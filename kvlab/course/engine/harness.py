@@ -195,11 +195,8 @@ class CheckedCluster:
     """A cluster and its customers. Each method raises CheckFailed if they notice something wrong."""
 
     def __init__(self, check_run: CheckRun) -> None:
-        self.check_run, self.requirements, self.world = (
-            check_run,
-            check_run.requirements,
-            SimWorld(check_run.config),
-        )
+        self.check_run, self.requirements = check_run, check_run.requirements
+        self.world = SimWorld(check_run.config)
         self.situation = CALM
         self.lines: list[Command] = []
         self.last_key = b""

@@ -18,11 +18,8 @@ def so_far(status: CheckStatus, *, has_milestones: bool) -> str:
     if status.passed == status.total:
         return f"All {status.total} {noun} pass."
     if has_milestones and status.has_passed_its_own:
-        left = (
-            "The fuzzer is"
-            if status.total - status.passed == 1
-            else "The earlier chapters and the fuzzer are"
-        )
+        is_one_left = status.total - status.passed == 1
+        left = "The fuzzer is" if is_one_left else "The earlier chapters and the fuzzer are"
         return f"This chapter's own {status.own} milestones pass. {left} left."
     return f"{status.passed} of {status.total} {noun} pass so far."
 

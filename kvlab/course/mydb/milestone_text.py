@@ -94,9 +94,8 @@ def next_lines(verdict: Verdict, columns: int) -> Iterator[tuple[str, str]]:
         return
     result = verdict.progress.optional if verdict.passed else verdict.first
     if verdict.progress.reached and not verdict.passed:
-        yield from _wrap_in_color(
-            f"ok  {verdict.progress.milestones[verdict.progress.reached - 1].rule}", "green", columns
-        )
+        last_passed = verdict.progress.milestones[verdict.progress.reached - 1]
+        yield from _wrap_in_color(f"ok  {last_passed.rule}", "green", columns)
     yield "", ""
     yield from task_lines(milestone, OPTIONAL if verdict.passed else "Next", columns)
     yield "", ""
@@ -107,10 +106,8 @@ def next_lines(verdict: Verdict, columns: int) -> Iterator[tuple[str, str]]:
 
 def optional_lines(verdict: Verdict, columns: int) -> Iterator[tuple[str, str]]:
     """Yield what a file that passes all checks does in the optional milestone."""
-    if verdict.progress.optional is not None and verdict.progress.optional.passed:
-        yield from _wrap_in_color(
-            f"The optional milestone passes too: {verdict.progress.optional.rule}", "green", columns
-        )
+    if (optional := verdict.progress.optional) is not None and optional.passed:
+        yield from _wrap_in_color(f"The optional milestone passes too: {optional.rule}", "green", columns)
     elif verdict.passed:
         yield from next_lines(verdict, columns)
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 from pathlib import Path
 
 from kvlab.course.catalog import exercises, find_exercise
+from kvlab.course.chapters import chapter
 from kvlab.course.curriculum import Step, Track, Way, path, stop_of, way
 from kvlab.course.exercise_interface import Exercise
 from kvlab.course.mydb.registry import MYDB, MYDB_STEPS
-from kvlab.course.pieces import loader
 from kvlab.course.progress import user_state
 from kvlab.course.progress.edits import edits_in
 from kvlab.course.projects import workspace_files
@@ -43,7 +43,7 @@ def chosen(workspace: Workspace, typed: Key | None) -> Exercise:
         return find_exercise(own.here.key_on(own.track))
     if own.track is Track.MYDB:
         return _on_track_of_mydb(workspace, last, own)
-    return last if last and last.is_design else loader.chapter(current(workspace))
+    return last if last and last.is_design else chapter(current(workspace))
 
 
 def _on_track_of_mydb(workspace: Workspace, last: Exercise | None, own: Way) -> Exercise:
@@ -80,14 +80,10 @@ def _exercise_of_current_folder(workspace: Workspace) -> Exercise | None:
     for folder in workspace_files.folders(workspace.folder):
         if here.is_relative_to(folder):
             return project_in(folder)
-    return next(
-        (
-            exercise
-            for exercise in exercises().values()
-            if here.is_relative_to(workspace.chapter_folder(exercise))
-        ),
-        None,
-    )
+    for exercise in exercises().values():
+        if here.is_relative_to(workspace.chapter_folder(exercise)):
+            return exercise
+    return None
 
 
 def _saved_last(workspace: Workspace) -> Exercise | None:

@@ -237,12 +237,7 @@ def _build_project(settings: ProjectFile, path: Path, *, is_teachers: bool) -> P
     starter, level = fields.pop("starter"), fields.pop("level")
     form, stretch = FINE_PRINT_OF_A_CASE if starter else FINE_PRINT, f"{settings.steps // STRETCHES:,}"
     fine_print = form.format(piece=settings.piece, wait_steps=WAIT_STEPS, stretch=stretch, **numbers).strip()
-    fields |= {
-        "path": path,
-        "is_teachers": is_teachers,
-        "deletes": settings.deletes,
-        "fine_print": fine_print,
-    }
+    fields.update(path=path, is_teachers=is_teachers, deletes=settings.deletes, fine_print=fine_print)
     if not starter:
         return Project(**fields, starter_text=_empty_node(settings))
     starter_file = starters.named_file(path, "starter", starter, ".py")

@@ -220,9 +220,8 @@ def _validate_scenario(settings: ProjectFile, index: int) -> None:
     from kvlab.course.projects.teacher_scenario import problem_in  # a list of projects needs no simulator
 
     check = settings.checks[index]
-    if problem := problem_in(
-        check.scenario, settings.nodes, settings.features, varies=settings.varies(check)
-    ):
+    problem = problem_in(check.scenario, settings.nodes, settings.features, varies=settings.varies(check))
+    if problem:
         raise Mistake(("checks", index, "scenario"), problem[1], inner_line=problem[0])
 
 

@@ -7,7 +7,6 @@ child_process.py starts it. It imports the checker of a design only if it gets o
 
 from __future__ import annotations
 
-import contextlib
 import faulthandler
 import gc
 import importlib
@@ -21,8 +20,8 @@ import tempfile
 import time
 import traceback
 from collections.abc import Callable
+from contextlib import nullcontext, suppress
 from pathlib import Path
-from typing import Any
 
 import msgspec
 
@@ -112,9 +111,7 @@ def _run_job(job: Job) -> None:
 
         for path, options in job.files.items():
             importlib.invalidate_caches()
-            with (
-                design_breakpoints(lambda _: None) if options.skips_breakpoints else contextlib.nullcontext()
-            ):
+            with design_breakpoints(lambda _: None) if options.skips_breakpoints else nullcontext():
                 if job.questions is None:
                     write(Answer(check_in_process(exercise, Path(path), options, job.known, write)))
                 else:
@@ -126,7 +123,7 @@ def _run_job(job: Job) -> None:
 
 def _set_limits(job: Job) -> None:
     """Limit this process's time, memory and files. When its time is up, it notes where the code was."""
-    where: Any = Path(job.folder, "traceback").open("w")  # noqa: SIM115  # stays open until the time is up
+    where = Path(job.folder, "traceback").open("w")  # noqa: SIM115  # stays open until the time is up
     faulthandler.register(signal.SIGXCPU, where, chain=True)
     faulthandler.dump_traceback_later(job.wait_s, exit=True, file=where)
     memory_mb = max((options.memory_mb for options in job.files.values()), default=0)
@@ -138,5 +135,5 @@ def _set_limits(job: Job) -> None:
         (resource.RLIMIT_CPU, cpu_s, cpu_s + 5),
         (resource.RLIMIT_CORE, 0, 0),
     ):
-        with contextlib.suppress(ValueError, OSError):
+        with suppress(ValueError, OSError):
             resource.setrlimit(what, (soft, hard))

@@ -32,13 +32,7 @@ from kvlab.course.runner.failed_function import failed_function_line
 from kvlab.course.runner.job import CheckOptions
 from kvlab.course.runner.silent_mistakes import shared, uncalled
 from kvlab.course.runner.tampering import TamperCheck
-from kvlab.course.verdict import (
-    CallLogKind,
-    Check,
-    CheckOutcome,
-    Failure,
-    Verdict,
-)
+from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, Failure, Verdict
 from kvlab.text.textfile import read_text
 from kvlab.usercode import load_file
 from kvlab.usercode.load_file import NotWritten, PieceError, PieceFailed, execute, line_of
@@ -86,9 +80,8 @@ class PieceChecker:
         """Load the piece, run its checks, and return their verdict."""
         begun, exercise = time.perf_counter(), self.exercise
         call_log.setup.piece, call_log.setup.seed = str(self.piece), self.options.seed
-        call_log.setup.traced = (
-            1 if self.options.restricted else math.inf
-        )  # a debugger shouldn't see a scenario twice
+        # A debugger shouldn't see a scenario twice.
+        call_log.setup.traced = 1 if self.options.restricted else math.inf
         hypothesis_setup.prepare(exercise.checks_file)
         if self.options.restricted:
             self.tamper_check.note()
@@ -173,9 +166,7 @@ class PieceChecker:
 
     def passes_with_only(self, name: str, theirs: Collection[str]) -> bool:
         """Return whether a check passes with these functions of the piece, and our solution for the rest."""
-        ours = tuple(
-            function for function in substitute_solution.functions(self.exercise) if function not in theirs
-        )
+        ours = tuple(one for one in substitute_solution.functions(self.exercise) if one not in theirs)
 
         def check() -> None:
             hypothesis_setup.run(getattr(self._checks_with(ours), name), self.options.seed)

@@ -135,11 +135,9 @@ class DesignChecker:
         if failed and not self._continues_after_failure:
             return []
         left = [part for part in self.parts if part not in self._counted and part.check not in failed]
-        return (
-            left
-            if self.options.run_optional and not failed
-            else [part for part in left if not part.is_optional]
-        )
+        if self.options.run_optional and not failed:
+            return left
+        return [part for part in left if not part.is_optional]
 
     def _run_groups(self, executor: Executor) -> None:
         """Run the parts in order, and add one combined result for each milestone or check to `_done`."""
