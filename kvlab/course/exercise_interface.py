@@ -178,6 +178,10 @@ class Exercise:
     """What the reader gets to read when all checks pass."""
     puts: Mapping[str, str] = {}
     """Each name that the file defines in place of one of ours, and that one as `module:name`."""
+    has_file_questions: bool = False
+    """kvlab can make exam questions from the reader's own file."""
+    extra_files: tuple[Path, ...] = ()
+    """Files that its folder in a workspace gets once, and that no update replaces."""
 
     @property
     def previous(self) -> Exercise | None:
@@ -193,11 +197,6 @@ class Exercise:
     def build_chapter(self) -> int | None:
         """Return the number of the chapter whose Build step this exercise is."""
         return None
-
-    @property
-    def has_file_questions(self) -> bool:
-        """Return whether kvlab can make exam questions from the reader's own file."""
-        return False
 
     @property
     def level_files(self) -> Sequence[Path]:
@@ -223,11 +222,6 @@ class Exercise:
     def copies(self) -> Mapping[str, Path]:
         """Return the teacher's files that another machine needs to check it, by their paths there."""
         return {}
-
-    @property
-    def extra_files(self) -> Sequence[Path]:
-        """Return files that its folder in a workspace gets once, and that no update replaces."""
-        return ()
 
     @property
     def example_test(self) -> Path | None:

@@ -53,6 +53,8 @@ class MydbStep(DesignExercise, frozen=True, kw_only=True):
     """The name of the check whose first run is the chapter's bad day."""
     extra_faults: tuple[Fault, ...]
     """The faults that its milestones cause, besides those of its fuzzer. Its promises hold under them too."""
+    has_file_questions: bool
+    extra_files: tuple[Path, ...]
 
     verdict_type = MydbVerdict
     starts_as_copy = reports_situation = True
@@ -76,16 +78,6 @@ class MydbStep(DesignExercise, frozen=True, kw_only=True):
     @property
     def build_chapter(self) -> int | None:
         return None if self.optional else self.chapter
-
-    @property
-    def has_file_questions(self) -> bool:
-        return not self.optional
-
-    @property
-    def extra_files(self) -> list[Path]:
-        """Return the shop that the finale runs on the last files."""
-        shop = chapters_folder().parent / "docs" / "examples" / "shop.py"
-        return [shop] if self.chapter == len(MYDB) else []
 
     @property
     def example_test(self) -> Path | None:
@@ -194,12 +186,15 @@ def mydb(number: int) -> MydbStep:
     task, starter = read_task_file(path), example(SOLUTION_NAMES[number - 1])
     fields = asdict(task) | {"letter": task.letter.strip(), "after": task.after.strip()}
     fine_print = ["**The fine print.**", _TIMES if entry.nodes > 1 else "", fields.pop("limits")]
+    shop = chapters_folder().parent / "docs" / "examples" / "shop.py"  # the finale runs it on the last files
     return MydbStep(
         **fields,
         number=number,
         chapter=chapter,
         chapters=(chapter,),
         optional=entry.is_optional,
+        has_file_questions=not entry.is_optional,
+        extra_files=(shop,) if chapter == len(MYDB) else (),
         earlier=tuple((step, one) for step in range(1, number) for one in mydb(step).repeated_in(number)),
         piece=f"{entry.name.replace('-', '_')}.py",
         path=path,
