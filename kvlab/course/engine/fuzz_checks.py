@@ -38,6 +38,7 @@ def with_promises(config: ClusterConfig, names: Sequence[str], spec: CheckSpec) 
 
 
 def fuzz_seeds(check_run: CheckRun, spec: CheckSpec) -> range:
+    """Return the seeds that the fuzzer tries in this check. Each check has its own."""
     first = 1000 * check_run.config.seed + 100 * check_run.requirements.checks.index(spec)
     return range(first, first + spec.seeds)
 

@@ -269,6 +269,7 @@ class CheckedCluster:
             raise failure
 
     def wait(self, ms: int) -> None:
+        """Let this much simulated time pass."""
         if ms:
             self.do(Wait(ms))
 

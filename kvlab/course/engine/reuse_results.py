@@ -37,6 +37,7 @@ def still_valid(known: PartResults, text: str) -> dict[str, Check]:
 
 
 def differs_only_in_layout(old: str, new: str) -> bool:
+    """Return whether two texts have the same code, so that their results are the same."""
     return _moved_lines(old, new) is not None
 
 

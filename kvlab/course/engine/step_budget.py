@@ -127,6 +127,7 @@ class Meter:
         return True
 
     def reset_profile(self) -> None:
+        """Forget the counts that `hotspot` uses."""
         self.calls.clear()
         self._steps_by_code.clear()
         self._waits = 0

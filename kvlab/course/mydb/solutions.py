@@ -66,5 +66,6 @@ def _read_source_lines() -> list[_SourceLine]:
 
 
 def _parse_step_and_milestone(margin: str, default: float) -> tuple[int, float]:
+    """Parse a version such as "6.3" or "6". Without a milestone, use the `default`."""
     step, _, milestone = margin.partition(".")
     return int(step), int(milestone) if milestone else default

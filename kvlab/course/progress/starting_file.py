@@ -84,11 +84,8 @@ def earlier_text(workspace: Workspace | None, exercise: Exercise) -> str:
     if OURS in _origin_words(workspace, exercise):
         return exercise.starter_text
     try:
-        return (
-            read_text(workspace.chapter_folder(before) / before.piece)
-            if (before := exercise.previous)
-            else ""
-        )
+        before = exercise.previous
+        return read_text(workspace.chapter_folder(before) / before.piece) if before else ""
     except (OSError, UserError):  # it only helps to choose the lines of a report
         return ""
 
@@ -110,11 +107,8 @@ def _passes(workspace: Workspace, exercise: Exercise) -> bool:
 
 def _came_with_the_workspace(workspace: Workspace, exercise: Exercise) -> bool:
     """Return whether this is the first step's file, and the reader hasn't opened that step yet."""
-    return (
-        exercise.previous is None
-        and not _origin_words(workspace, exercise)
-        and not workspace.has_begun(exercise)
-    )
+    is_first = exercise.previous is None
+    return is_first and not _origin_words(workspace, exercise) and not workspace.has_begun(exercise)
 
 
 def _was_copied_too_early(workspace: Workspace, exercise: Exercise) -> bool:

@@ -36,6 +36,7 @@ class AnswerReader:
         self.questions: FileQuestions | None = None
 
     def read_new_lines(self) -> None:
+        """Record the answers that the grader has written since the last call."""
         if not self._path.exists():
             return
         with self._path.open("rb") as file:

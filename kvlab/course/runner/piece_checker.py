@@ -252,6 +252,7 @@ class PieceChecker:
             call_log.setup.apart = False
 
     def _run_and_judge(self, check: Callable[[], object], likely: str) -> tuple[CheckOutcome, Failure | None]:
+        """Run a check, and return its outcome, and its failure with what the piece has printed."""
         printed: deque[str] = deque(maxlen=PRINTED_MAX)
         try:
             with _printing_to(printed) if self.options.restricted else contextlib.nullcontext():

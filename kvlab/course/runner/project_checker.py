@@ -167,6 +167,7 @@ class DesignChecker:
             self.on_result(part.name, result)
 
     def _status(self) -> CheckStatus:
+        """Return the outcomes so far and their total, without the details of the running check."""
         required = [group[0] for group in self._groups if not group[0].is_optional]
         return CheckStatus(
             outcomes=tuple(result.outcome for result in self._done if result.name),

@@ -126,6 +126,7 @@ class FileWatcher:
         return verdict
 
     def _file_version(self) -> str:
+        """Return the digests of the reader's file, or "" outside a workspace."""
         return self.workspace.version(self.exercise) if self.workspace else ""
 
     def _save_progress(self, verdict: Verdict, version: str) -> None:
