@@ -15,8 +15,8 @@ def test_new_milestone_repeats_the_file_before_it(new, tmp_path, monkeypatch):
     before, source = files(), tmp_path / "source.txt"
     source.write_text(renumbered(solutions.SOURCE.read_text(), 6, new))
     monkeypatch.setattr(solutions, "SOURCE", source)
-    lines = solutions._source.__wrapped__()  # noqa: SLF001
-    monkeypatch.setattr(solutions, "_source", lambda: lines)
+    lines = solutions._read_source_lines.__wrapped__()  # noqa: SLF001
+    monkeypatch.setattr(solutions, "_read_source_lines", lambda: lines)
     assert files() == {(step, at): before[step, at - (step == 6 and at >= new)] for step, at in before}
 
 
