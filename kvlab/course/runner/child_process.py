@@ -191,7 +191,13 @@ def check_piece(
     if cache and (stored := cache.verdict()):
         return stored
     limit_s = options.limit_s or exercise.limit_s
-    job = Job(exercise.found_by, {str(piece): options}, limit_s, known=cache.parts if cache else None)
+    job = Job(
+        exercise.found_by,
+        {str(piece): options},
+        limit_s,
+        options.memory_mb,
+        known=cache.parts if cache else None,
+    )
     try:
         output = (process or GraderProcess()).run(job, report if exercise.is_design else None)
     except OSError as error:  # no memory for a process, or no room for its files

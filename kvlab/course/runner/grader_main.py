@@ -126,8 +126,7 @@ def _set_limits(job: Job) -> None:
     where = Path(job.folder, "traceback").open("w")  # noqa: SIM115  # stays open until the time is up
     faulthandler.register(signal.SIGXCPU, where, chain=True)
     faulthandler.dump_traceback_later(job.wait_s, exit=True, file=where)
-    memory_mb = max((options.memory_mb for options in job.files.values()), default=0)
-    memory = memory_mb * 1024 * 1024 or resource.RLIM_INFINITY
+    memory = job.memory_mb * 1024 * 1024 or resource.RLIM_INFINITY
     cpu_s = math.ceil(time.process_time() + job.limit_s)
     for what, soft, hard in (
         (resource.RLIMIT_FSIZE, FILE_BYTES_MAX, FILE_BYTES_MAX),  # an endless print must not fill the disk

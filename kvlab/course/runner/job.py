@@ -62,9 +62,11 @@ class Job(msgspec.Struct, frozen=True):
     exercise: Key
     """The argument of `find_exercise`."""
     files: dict[str, CheckOptions]
-    """The path of each file to check, and how. The process may use the largest `memory_mb` among them."""
+    """The path of each file to check, and how."""
     limit_s: float
-    """The most CPU time for all of them."""
+    """The most CPU time for all of them. This limit and the next count, and not those of their options."""
+    memory_mb: int = 0
+    """0: no limit."""
     known: PartResults | None = None
     """Results that needn't be computed again. None: the caller keeps no results of parts."""
     questions: Wanted | None = None

@@ -28,8 +28,8 @@ def search_in_a_process(
         with tempfile.TemporaryDirectory(prefix="kvlab-piece-") as folder:
             piece = Path(folder).resolve() / exercise.piece
             piece.write_text(text, encoding="utf-8-sig")
-            options = CheckOptions(memory_mb=memory_mb, skips_breakpoints=True)
-            job = Job(exercise.found_by, {str(piece): options}, limit_s, questions=wanted)
+            options = CheckOptions(skips_breakpoints=True)
+            job = Job(exercise.found_by, {str(piece): options}, limit_s, memory_mb, questions=wanted)
             output = (process or GraderProcess()).run(job)
     except OSError as error:
         return FileQuestions(problem=f"the system refused what the search needs: {error.strerror}")
