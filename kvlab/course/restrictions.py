@@ -39,7 +39,11 @@ _CHECKS = ("kvlab.course.", "kvlab.grade", "kvlab.chapters")
 
 
 def check_imports(exercise: Exercise, path: Path) -> None:
-    """Raise PieceError if the file imports the checks, or what the reader should write in this exercise."""
+    """Raise PieceError if the reader's file at `path` has an import that this exercise forbids.
+
+    It can't import the checks or the reference solution. A design also can't import kvlab's internals.
+    A file that can't be read or parsed passes here, because loading it reports that.
+    """
     try:
         tree = ast.parse(read_text(path))
     except (OSError, SyntaxError, ValueError):
@@ -63,7 +67,10 @@ def check_imports(exercise: Exercise, path: Path) -> None:
 
 
 def _is_one_of(imported: str, definitions: set[tuple[str, str]]) -> bool:
-    """Return whether an import names one of these definitions or its module, also by an old path."""
+    """Return whether the dotted name `imported` is one of these (module, name) pairs, or such a module.
+
+    A module's path from before it was moved counts too.
+    """
     module, _, name = imported.rpartition(".")
     modules = {module for module, _ in definitions}
     return current_name(imported) in modules or (current_name(module), name) in definitions
@@ -113,7 +120,7 @@ def around(path: Path) -> Iterator[None]:
 
     if not _hooked:
         _hooked.append(True)
-        sys.addaudithook(_audit)
+        sys.addaudithook(_audit_hook)
     _checked_file, _our_threads = str(path), set(sys._current_frames())
     time.sleep = guarded_sleep  # type: ignore[assignment]
     sys.dont_write_bytecode = True  # otherwise Python writes files, and we'd blame the piece
@@ -127,10 +134,10 @@ def around(path: Path) -> Iterator[None]:
 
 @contextmanager
 def _sqlite_in_memory() -> Iterator[None]:
-    """Keep a database in memory from opening files. Python doesn't hear of ATTACH and VACUUM INTO.
+    """Patch sqlite3 in this block, so that an in-memory database can't open files with ATTACH or VACUUM INTO.
 
-    The audit hook can't do this: it sees a connection before that takes an authorizer. It only refuses the
-    connections that don't come from here.
+    Those raise no audit event. The audit hook can't set an authorizer: it sees a connection too early.
+    It only refuses the connections that don't come from here.
     """
     try:
         import sqlite3
@@ -139,11 +146,13 @@ def _sqlite_in_memory() -> Iterator[None]:
         return
 
     def authorize(action: int, file: str | None, *_: object) -> int:
+        """Tell SQLite to deny attaching a file, and to allow all other actions."""
         opens = action == sqlite3.SQLITE_ATTACH and file not in ("", ":memory:")  # a plain VACUUM attaches ""
         return sqlite3.SQLITE_DENY if opens else sqlite3.SQLITE_OK
 
     class Connection(sqlite3.Connection, _InMemory):
         def __init__(self, *args: Any, **options: Any) -> None:
+            """Open a SQLite connection that can't attach files."""
             super().__init__(*args, **options)
             self.set_authorizer(authorize)
 
@@ -164,8 +173,12 @@ class _InMemory:
 _hooked: list[bool] = []
 
 
-def _audit(event: str, args: tuple[object, ...]) -> None:
-    """Raise PieceFailed if an audit event of Python shows the checked file doing what is forbidden."""
+def _audit_hook(event: str, args: tuple[object, ...]) -> None:
+    """Raise PieceFailed if the reader's code causes a forbidden event, such as opening a file or a socket.
+
+    This is the hook for `sys.addaudithook`. It does nothing unless a file is being checked.
+    During a check, it also raises ImportError for the dbm modules that open files without an event.
+    """
     if event == "builtins.id" or not _checked_file:  # a node's disk calls `id` for each part of a value
         return
     if event == "import" and args[0] in _WRITE_IN_C:
@@ -211,7 +224,7 @@ def _source_of(path: str) -> str:
 
 
 def _is_read_by_python(frame: FrameType, path: str) -> bool:
-    """Return whether Python reads this file itself: to import a module, or to show a line of a traceback.
+    """Return whether `frame` is Python itself reading `path`, for an allowed import or a traceback's line.
 
     The solutions are Python files too, so nothing in the chapters can be imported. Neither can the files of
     other students, or Gradescope's settings with the seed. They may be in the current folder.
@@ -230,8 +243,10 @@ def _is_installed(file: Path) -> bool:
 
 
 def _installed_folders() -> list[Path]:
-    """Return the folders of Python and its packages. A clone of kvlab may have anything in it, and so may the
-    current folder. From these two, return only the packages that are loaded."""
+    """Return the folders from which the reader's code may import: those of Python and its packages.
+
+    A clone of kvlab and the current folder may contain anything, so only their loaded packages count.
+    """
     clone = Path(__file__).parents[3]
     others = {Path.cwd(), *([clone] if (clone / "pyproject.toml").exists() else [])}
     packages = [

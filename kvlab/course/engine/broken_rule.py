@@ -17,7 +17,11 @@ from kvlab.promises import GUARANTEES
 def with_broken_rule(
     found: Counterexample, suite: CheckSuite, check_rule: str, failure: CheckFailed
 ) -> Counterexample:
-    """Return the counterexample with the rule of its check, and with the rule that it certainly breaks."""
+    """Return the counterexample with two sentences filled in, `check` and `rule`.
+
+    `check` is `check_rule`, what the failed check tests. `rule` is what the failure breaks, or "" if unknown.
+    They can differ: a check of speed may find a wrong value.
+    """
     violation = found.violation  # a replay may have made it more exact than the failure's
     chapter, check = failure.earlier_check or (0, check_rule)
     is_its_own = isinstance(violation, (*failure.rule_forbids, *suite.always_forbidden))
@@ -30,7 +34,7 @@ def with_broken_rule(
 
 
 def _general_rule(suite: CheckSuite, violation: v.Violation) -> str:
-    """Return the meaning of the broken guarantee, or else the suite's own rule for this violation."""
+    """Return a sentence that states the guarantee or exercise-wide rule that was violated. "": unknown."""
     if isinstance(violation, v.BrokenPromise) and (meaning := GUARANTEES.get(violation.promise)):
         return f"{meaning[0].upper()}{meaning[1:]}."
     return suite.general_rule(violation)

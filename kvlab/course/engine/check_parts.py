@@ -40,7 +40,7 @@ class Part(msgspec.Struct, frozen=True):
 
     @property
     def group(self) -> str:
-        """Return the name of its milestone, or else of its check. The reader gets one mark for each."""
+        """Return the name of its milestone, or else of its check. Parts of one group show as one result."""
         return self.milestone or self.check
 
     @property
@@ -55,7 +55,7 @@ class Part(msgspec.Struct, frozen=True):
 
 
 def combine_results(results: Sequence[Check]) -> Check:
-    """Merge the results of several parts into one. The first one that doesn't pass decides."""
+    """Merge the results of a check's parts into the first failure, or else one pass. Times are added up."""
     seconds = sum(result.seconds for result in results)
     for result in results:
         if not result.passed:
@@ -70,15 +70,16 @@ def combine_results(results: Sequence[Check]) -> Check:
 
 
 def result_of_check(spec: CheckSpec, results: Sequence[Check]) -> Check:
-    """Merge those of the results that belong to this check into the check's own result."""
+    """Return the overall result of the check `spec`. Ignore the results of other checks' parts."""
     result = combine_results([result for result in results if result.name == spec.name])
     return replace(result, rule=spec.rule, milestone="" if result.passed else result.milestone)
 
 
 def slowest(hotspots: Iterable[Hotspot | None], seconds: float = 0) -> Hotspot | None:
-    """Add up the hotspots of several parts. Return the largest, or None if it's too small to report.
+    """Return the reader's function with the most steps over all these profiles, or None if it has too few.
 
-    `seconds` is the time of a part that still runs. A verdict has none, so it's the same on each machine.
+    `seconds` is how long the checks' current part has run. After a few, fewer steps are enough.
+    A final verdict passes 0, so it's the same on each machine.
     """
     calls: Counter[str] = Counter()
     steps: Counter[str] = Counter()

@@ -26,11 +26,14 @@ COLORS = {
 
 
 def counterexample_lines(check: Check, columns: int, rows: int | None) -> list[tuple[str, str]]:
-    """Format a failed check as (text, color) lines. Without a limit on `rows`, add the run's steps."""
+    """Format a failed check as (text, color) lines for a terminal of this size.
+
+    With `rows=None`, the height is unlimited, and the lines include the steps of the failed run.
+    """
     assert check.failure is not None
     found = check.failure.counterexample
     assert found is not None
-    figure = _figure(check, found, columns, rows)
+    figure = _largest_chart(check, found, columns, rows)
     lines = report_rows(found, columns, rows, figure=figure)
     if not found.calls and not figure and check.failure.trail:
         scenario = [
@@ -65,12 +68,15 @@ def in_color(rows: Sequence[Row]) -> list[tuple[str, str]]:
     return [(row.text, COLORS.get(row.role, "")) for row in rows]
 
 
-def _figure(check: Check, found: Counterexample, columns: int, rows: int | None) -> list[Row]:
-    """Return the largest chart of the check's measurement that fits. Empty if it meets its goal."""
+def _largest_chart(check: Check, found: Counterexample, columns: int, rows: int | None) -> list[Row]:
+    """Return the largest chart of the check's measurement that fits on a screen next to the counterexample.
+
+    Return [] if there is no measurement, it meets its goal, or no chart fits. `rows=None`: any height fits.
+    """
     measurement = check.measurement
     if measurement is None or measurement.value <= measurement.goal:
         return []
-    figures = [*_figures_by_size(measurement, min(columns, COLUMNS))]
+    figures = [*_charts_by_size(measurement, min(columns, COLUMNS))]
     if rows is None:
         return figures[0]
     for_code = min(CODE_ROWS_MIN, len(timeline_rows(found, columns, None)))
@@ -78,7 +84,8 @@ def _figure(check: Check, found: Counterexample, columns: int, rows: int | None)
     return next((figure for figure in figures if len(figure) <= room), [])
 
 
-def _figures_by_size(measurement: Measurement, columns: int) -> Iterator[list[Row]]:
+def _charts_by_size(measurement: Measurement, columns: int) -> Iterator[list[Row]]:
+    """Yield the charts of a measurement, largest first: bars with its hash ring, if any, then only bars."""
     roles = {color: role for role, color in COLORS.items()}
     bars = [Row(text, roles.get(color, Role.PLAIN)) for text, color in bar_lines(measurement, columns)]
     if measurement.ring:

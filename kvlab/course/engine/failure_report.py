@@ -36,7 +36,10 @@ def report_failure(
     *,
     explains: bool,
 ) -> Failure:
-    """Build the report of a failed part. With `explains`, replay its run to trace the reader's lines."""
+    """Build the report of a failed check on the file `piece`. `check_rule` says what the check tests.
+
+    With `explains`, replay the failed run to find the reader's lines that led to the failure.
+    """
     cluster = cluster_line(failure.config or check_run.config, piece)
     commands = merge_waits(_commands_for_failed_key(check_run, failure))
     lines = [str(line) for line in (cluster, *commands)]
@@ -56,7 +59,7 @@ def report_failure(
         got="\n".join([words.got, *operations]),
         why=". ".join(filter(None, (why, str(found.no_steps or "")))),
         likely=next(map(str, WARNINGS.get(piece.absolute(), ())), ""),
-        trail=_abridged_lines(lines, is_cut_at_random=failure.is_random and not explains)
+        trail=_abridged_lines(lines, is_unshrunk_random_run=failure.is_random and not explains)
         if has_a_run
         else (),
         file=piece.name,
@@ -81,7 +84,7 @@ def retrace_failure(check_run: CheckRun, failure: Failure, piece: Path) -> Failu
         scenario = parse(old.scenario)
         config = StartCluster(stages.find(check_run.config.stage), scenario.cluster.given).config()
         new = counterexample_of(old.violation, scenario, config, earlier=check_run.earlier)
-    warnings = _warning_notes(piece)
+    warnings = _lint_warnings(piece)
     found = replace(
         old,
         events=new.events,
@@ -93,7 +96,8 @@ def retrace_failure(check_run: CheckRun, failure: Failure, piece: Path) -> Failu
     return replace(failure, counterexample=found, likely=warnings[0].text if warnings else "")
 
 
-def _warning_notes(piece: Path) -> tuple[Note, ...]:
+def _lint_warnings(piece: Path) -> tuple[Note, ...]:
+    """Return the lint warnings from the last load of this design file, as notes for a failure's report."""
     return tuple(Note(NoteKind.WARNING, 0, str(warning)) for warning in WARNINGS.get(piece.absolute(), ()))
 
 
@@ -116,7 +120,7 @@ def merge_waits(lines: Sequence[Command]) -> list[Command]:
 def _counterexample(
     check_run: CheckRun, failure: CheckFailed, commands: Sequence[Command], piece: Path, explains: bool
 ) -> Counterexample:
-    """Return a failure's counterexample. With `explains`, replay the commands to trace its lines."""
+    """Return a failure's counterexample. With `explains`, replay `commands` to find the lines at fault."""
     found = failure.counterexample or unexplained(failure.violation, piece)
     if explains and failure.replays and failure.outcome not in (CheckOutcome.TO_DO, CheckOutcome.OURS):
         config = failure.config or check_run.config
@@ -127,16 +131,19 @@ def _counterexample(
     is_outdated = failure.has_other_lines and bool(found.calls or found.events)
     return replace(
         found,
-        story=_story(failure, has_events=bool(found.events)),
+        story=_situation_sentence(failure, has_events=bool(found.events)),
         is_random=failure.is_random,
-        notes=found.notes or _warning_notes(piece)[:1],
+        notes=found.notes or _lint_warnings(piece)[:1],
         printed=found.printed if failure.printed is None or is_outdated else failure.printed,
         no_steps=check_run.no_steps or found.no_steps,
     )
 
 
-def _story(failure: CheckFailed, has_events: bool) -> str:
-    """Return the sentence that describes a failure's situation, or "" if it would add nothing."""
+def _situation_sentence(failure: CheckFailed, has_events: bool) -> str:
+    """Return the failure's situation, such as which servers were down, as a sentence for its report.
+
+    Return "" if nothing was special, or if it's a random run whose report already lists its events.
+    """
     story = failure.story
     if not story or story in (CALM, AS_WRITTEN) or (failure.is_random and has_events):
         return ""
@@ -144,9 +151,12 @@ def _story(failure: CheckFailed, has_events: bool) -> str:
     return f"{story if starts_with_a_node else story[0].upper() + story[1:]}."
 
 
-def _abridged_lines(lines: Sequence[str], is_cut_at_random: bool) -> tuple[str, ...]:
-    """Shorten a scenario for a report: keep its first and last lines, and cut each long line."""
-    if len(lines) > CALL_LOG_MAX and is_cut_at_random:
+def _abridged_lines(lines: Sequence[str], is_unshrunk_random_run: bool) -> tuple[str, ...]:
+    """Shorten a scenario for a report: keep its first and last lines, and cut each long line.
+
+    Return () for a long random run that wasn't shrunk.
+    """
+    if len(lines) > CALL_LOG_MAX and is_unshrunk_random_run:
         return ()  # the mistake can be anywhere in a run that wasn't shortened, so its end says nothing
     if len(lines) > CALL_LOG_MAX:
         lines = [lines[0], f"# {len(lines) - CALL_LOG_MAX + 1} more lines", *lines[2 - CALL_LOG_MAX :]]
@@ -154,7 +164,10 @@ def _abridged_lines(lines: Sequence[str], is_cut_at_random: bool) -> tuple[str, 
 
 
 def _commands_for_failed_key(check_run: CheckRun, failure: CheckFailed) -> Sequence[Command]:
-    """Return a failure's commands without the requests for other keys, if the run still fails then."""
+    """Return a failure's commands without the puts and gets of other keys, if a replay still fails then.
+
+    In that case, also set `failure.printed` to the replay's output. Otherwise, return all commands.
+    """
     if failure.key is None:
         return failure.lines
     lines = [one for one in failure.lines if not isinstance(one, Put | Get) or one.key == failure.key]

@@ -25,14 +25,17 @@ OUTCOMES = {Kind.BROKEN: CheckOutcome.RAISED, Kind.OURS: CheckOutcome.OURS}
 
 
 def random_runs(check_run: CheckRun, spec: CheckSpec) -> None:
-    """Fuzz the required promises under a check's faults. Raises CheckFailed."""
+    """Fuzz the design for the required guarantees, under the faults of the check `spec`.
+
+    Raises CheckFailed if a run fails, or if no run could decide one of the guarantees.
+    """
     config = with_promises(check_run.config, check_run.requirements.promises, spec)
     if undecided := fuzz(check_run, config, fuzz_seeds(check_run, spec)):
         raise undecided
 
 
 def with_promises(config: ClusterConfig, names: Sequence[str], spec: CheckSpec) -> ClusterConfig:
-    """Return the config with these promises in place of the design's, under the check's faults."""
+    """Return the config with the guarantees `names` instead of the design's, under the faults of `spec`."""
     promises = tuple(Promised(name, spec.faults) for name in (*names, DENIED))
     return replace(config, stage=replace(stages.find(config.stage), promises=promises))
 
@@ -46,7 +49,11 @@ def fuzz_seeds(check_run: CheckRun, spec: CheckSpec) -> range:
 def fuzz(
     check_run: CheckRun, config: ClusterConfig, seeds: Sequence[int], *, assume_seconds: bool = False
 ) -> CheckFailed | None:
-    """Raise CheckFailed at the first run that fails. Return a failure if no run could decide a promise."""
+    """Run the fuzzer with these seeds, and raise CheckFailed at the first run that fails.
+
+    Return None if all is well, or an unraised CheckFailed if no run could decide one of the guarantees.
+    With `assume_seconds`, the fuzzer takes each number in the design's code as a possible timer in seconds.
+    """
     tally = FuzzStatistics(stages.find(config.stage))
     with closing(search(config, seeds, sizes=(), graded=True, assume_seconds=assume_seconds)) as runs:
         for run in runs:
@@ -60,9 +67,9 @@ def fuzz(
     return next(map(_failure_of, tally.never_decided.values()), None)
 
 
-def _shrunk_failure(check_run: CheckRun, bad: Judged, work: float) -> CheckFailed:
-    """Shrink a failed run of the fuzzer with at most this much `work`, and return its failure."""
-    runs = (run for run in [bad])
+def _shrunk_failure(check_run: CheckRun, failed_run: Judged, work: float) -> CheckFailed:
+    """Shrink a failed run of the fuzzer, and return its CheckFailed. `work` limits the effort."""
+    runs = (run for run in [failed_run])
     (small,) = find_counterexample(runs, work=work, apart=check_run.afterwards, earlier=check_run.earlier)
     return _failure_of(small)
 

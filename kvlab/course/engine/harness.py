@@ -59,6 +59,10 @@ class CheckFailed(Exception):
     """What the shop would notice, and the run that shows it."""
 
     def __init__(self, violation: v.Violation, story: str = "", lines: Sequence[Command] = ()) -> None:
+        """Record what the design did wrong, and the scenario commands (`lines`) that reproduce it.
+
+        `story` describes the situation for the report, such as which servers were down.
+        """
         super().__init__(violation)
         self.violation, self.story, self.lines = violation, story, tuple(lines)
         self.outcome = CheckOutcome.FAILED
@@ -84,7 +88,10 @@ class CheckFailed(Exception):
 
 
 def crashed(error: PieceError | events.NodeFault, story: str, lines: Sequence[Command]) -> CheckFailed:
-    """Return the failure about an error in the reader's code."""
+    """Return the CheckFailed for an error in the reader's code. An unwritten method counts as "to do".
+
+    `story` describes the situation, and `lines` are the scenario commands that reproduce the error.
+    """
     unwritten = isinstance(error, NotWritten) if isinstance(error, PieceError) else error.unwritten
     failure = CheckFailed(crash_of(error), story, lines)
     failure.outcome = CheckOutcome.TO_DO if unwritten else CheckOutcome.RAISED
@@ -128,7 +135,11 @@ class CheckRun:
         seed: int | None = None,
         earlier: Earlier = NO_EARLIER_FILE,
     ) -> None:
-        """Begin a check. `seed` chooses keys and values (None: the cluster's). `earlier` is for reports."""
+        """Set up the state of one check, whose clusters will all have this `config`.
+
+        `seed` chooses keys and values (None: the config's seed).
+        `earlier` has older versions of the reader's file, so a report can prefer the lines that changed.
+        """
         self.earlier = earlier
         self.requirements, self.config = requirements, config
         self.nodes = [NodeName(member.node) for member in config.members()]
@@ -146,7 +157,10 @@ class CheckRun:
 
     @contextmanager
     def afterwards(self) -> Iterator[None]:
-        """Isolate the work on a failure's report, so that its steps and errors can't change the outcome."""
+        """Wrap the work on a failure's report, so that it can't change the check's outcome.
+
+        The block gets its own step budget. An exception in it is caught, and recorded in `no_steps`.
+        """
         try:
             with METER.apart():
                 yield
@@ -180,7 +194,10 @@ class CheckRun:
             self.printed += cluster.world.print_log.prints()
 
     def require_service(self) -> None:
-        """Raise the first missed request's failure, if too few requests got a response in time."""
+        """Raise the CheckFailed of the first failed or slow request, if too few were answered in time.
+
+        Requests with and without faults are counted separately. The count with faults then starts again.
+        """
         for tally in (self.calm, self.troubled):
             served = tally.asked - len(tally.misses)
             if 100 * served < self.requirements.ok_percent * tally.asked:
@@ -195,6 +212,7 @@ class CheckedCluster:
     """A cluster and its customers. Each method raises CheckFailed if they notice something wrong."""
 
     def __init__(self, check_run: CheckRun) -> None:
+        """Create a simulated cluster of the design for this check. Its nodes aren't started yet."""
         self.check_run, self.requirements = check_run, check_run.requirements
         self.world = SimWorld(check_run.config)
         self.situation = CALM
@@ -218,6 +236,7 @@ class CheckedCluster:
         self.world.tell_prints()
 
     def _record_node_fault(self, event: events.AnyEvent) -> None:
+        """Remember the event if it's an error in a node's code, so that `judge` can raise it."""
         if type(event) is events.NodeFault:
             self._faults.append(event)
 
@@ -251,7 +270,7 @@ class CheckedCluster:
             self.judge(None if isinstance(command, Expect) else self.last_step.failure)
 
     def overlap(self, *timeline: At) -> None:
-        """Run `at` lines as a scenario does: each begins at its time, also if the one before still runs."""
+        """Run commands concurrently: each starts at its own time, even if the one before still runs."""
         commands = [*timeline, Wait(1)]  # so the next `at` line begins a new timeline
         self.lines += commands
         lines = tuple(Line(number, str(command), command) for number, command in enumerate(commands, 2))
@@ -277,10 +296,13 @@ class CheckedCluster:
         """Let as much simulated time pass as a design may take to recover from a fault."""
         self.wait(1000 * self.requirements.recover_s)
 
-    def until(self, done: Callable[[], bool], step_ms: int, within_s: int = 0) -> None:
-        """Let simulated time pass until `done()`, for at most `within_s`, or else the recovery time."""
+    def until(self, condition: Callable[[], bool], step_ms: int, within_s: int = 0) -> None:
+        """Advance simulated time by `step_ms` until `condition()` is true. On a timeout, return silently.
+
+        The timeout is `within_s`, or by default the time that a design gets to recover from a fault.
+        """
         ends_ms = self.world.at_ms() + 1000 * (within_s or self.requirements.recover_s)
-        while not done() and self.world.at_ms() < ends_ms:
+        while not condition() and self.world.at_ms() < ends_ms:
             self.wait(step_ms)
 
     def cut(self, side: Nodes) -> None:
@@ -288,11 +310,11 @@ class CheckedCluster:
         self.do(Partition((tuple(side), tuple(node for node in self.check_run.nodes if node not in side))))
 
     def insist(self, command: Put | Get) -> None:
-        """Retry a request until it succeeds, or until the recovery time is up."""
+        """Retry a request until it succeeds. After `requirements.recover_s` seconds, give up silently."""
         self.until(lambda: self.ask(command).outcome is Outcome.OK, step_ms=100)
 
     def ask(self, command: Put | Get | Delete) -> Result:
-        """Send a request, and return its result. Neither a failure nor a slow response counts as a miss."""
+        """Send a client's request, and return its result without verifying its outcome, value or speed."""
         self.do(command)
         assert isinstance(self.session.last, Result)
         if isinstance(command, Put):
@@ -333,7 +355,10 @@ class CheckedCluster:
         return self._put_and_track(Put(key, value or self.new_value(), via))
 
     def update(self, key: Key, via: NodeName) -> Result:
-        """Give a key a new value: with compare-and-set if the task has that, or else with a put."""
+        """Write a new value through the node `via`, and return the result.
+
+        Use compare-and-set if the exercise has it and only one old value is possible. Otherwise, use a put.
+        """
         old, *others = self.right(key)
         if not self.requirements.cas or others:
             return self.write(key, via)
@@ -344,7 +369,10 @@ class CheckedCluster:
         return result
 
     def try_stale_cas(self, key: Key, via: NodeName, old: Value) -> None:
-        """Send a compare-and-set whose `old` value is outdated. Raises CheckFailed if it succeeds."""
+        """Send a compare-and-set that expects the outdated value `old`. Raises CheckFailed if it succeeds.
+
+        Do nothing if `old` may still be the key's value.
+        """
         if old in self.right(key):
             return
         current = v.texts(self.right(key)[0])
@@ -353,10 +381,13 @@ class CheckedCluster:
             raise self.failure(paid, Expect(ResultIs("!=", "ok")), key=key)
 
     def _put_and_track(self, put: Put) -> Result:
-        """Send a put, and update the values that later reads of its key may find."""
+        """Send a put, update the values that later reads of its key may find, and return its result.
+
+        If the design keeps siblings, read the key first. A failed or slow put counts against availability.
+        """
         self.right(put.key)
         if self.requirements.has_siblings:
-            self._read_before(put)
+            self._read_before_put(put)
         result, latest = self._timed_request(put), self._latest[put.key]
         if result.outcome is Outcome.UNKNOWN:
             self.maybe[put.key].append((put.value,))
@@ -365,7 +396,7 @@ class CheckedCluster:
             latest[None if LINEAR in self.requirements.promises else NodeName(result.via)] = (put.value,)
         return result
 
-    def _read_before(self, put: Put) -> None:
+    def _read_before_put(self, put: Put) -> None:
         """Read the key before a put, and allow each value that the read missed to stay as a sibling."""
         seen = self.ask(Get(put.key, put.via)).values
         latest = self._latest[put.key].values()
@@ -382,7 +413,7 @@ class CheckedCluster:
         return result
 
     def _timed_request(self, command: Put | Get) -> Result:
-        """Send a request, and count it as a miss if it fails or is too slow."""
+        """Send a request, and return its result. Count it against availability if it fails or is slow."""
         result = self.ask(command)
         tally = self.check_run.calm if self.situation == CALM else self.check_run.troubled
         tally.asked += 1
@@ -399,24 +430,34 @@ class CheckedCluster:
     # -- agreeing --------------------------------------------------------------------------------
 
     def agree(self) -> None:
-        """If the project promises it, wait until all running servers store the same, without any read."""
+        """Wait, without reading, until all running replicas store the same. Raises CheckFailed on a timeout.
+
+        Later reads must find the agreed values. Do nothing if the exercise doesn't require convergence.
+        """
         if SAME not in self.requirements.promises:
             return
         for _ in range(1000 * self.requirements.agree_s // LOOK_MS):
-            if self._disagreement() is None:
+            if self._first_wrong_copy() is None:
                 break
             self.wait(LOOK_MS)
-        if (failure := self._disagreement()) is not None:
+        if (failure := self._first_wrong_copy()) is not None:
             raise failure
         self._latest = {key: self._agreed_value(key) for key in self._latest}
 
     def _agreed_value(self, key: Key) -> dict[NodeName | None, Value]:
-        """Return a key's new entry for `_latest`, once all its copies are the same."""
+        """Return `{None: value}` for a key whose copies have converged. None stands for "all nodes know it".
+
+        If no running node has a copy to compare, return the key's entry in `_latest` unchanged.
+        """
         copies = self.copies(key)
         return {None: copies[0][1]} if copies else self._latest[key]  # all its replicas may be dead
 
     def copies(self, key: Key) -> list[tuple[NodeName, Value]]:
-        """Return the copies that must agree: those of the running replicas, and all others that exist."""
+        """Return (node, value) for each copy of the key that must converge, on the running nodes.
+
+        Other nodes than its replicas count only if they have the key and all replicas are running.
+        Raises CheckFailed if the nodes disagree on which are the replicas.
+        """
         if not self.world.stage.places:
             return self.stored(key)
         try:
@@ -433,7 +474,7 @@ class CheckedCluster:
         return [(node, value) for node, value in self.stored(key) if node.name in replicas]
 
     def stored(self, key: Key) -> list[tuple[NodeName, Value]]:
-        """Return what each running server has in its `store`."""
+        """Return (node, value) for this key from the `store` of each running node. A missing key is ()."""
         copies = {node: self.world.host(node).node.store.peek(key, 0) for node in self.world.up()}
         return [(NodeName(node), () if copy is None else copy.values) for node, copy in copies.items()]
 
@@ -446,8 +487,8 @@ class CheckedCluster:
         """Return the running servers that have this key in their `store`."""
         return [node for node, value in self.stored(key) if value]
 
-    def _disagreement(self) -> CheckFailed | None:
-        """Return the failure for the first copy that differs from the right value, or None."""
+    def _first_wrong_copy(self) -> CheckFailed | None:
+        """Return a CheckFailed for the first stored copy that is wrong or hasn't converged, or else None."""
         for key in self._latest:
             stored = self.copies(key)
             wanted = next((value for _, value in stored if self.is_right(key, value)), self.right(key)[0])

@@ -21,7 +21,7 @@ MOVES = "*"
 
 
 def measurement_lines(measurement: Measurement, columns: int) -> list[tuple[str, str]]:
-    """Return lines with their colors: the number in words, its bars, and its ring if it has one."""
+    """Return (text, color) lines for a measurement: its value in words, a bar chart, and any hash ring."""
     words = wrapped(in_words(measurement), INDENT, columns=columns).splitlines()
     ring = ["", *ring_lines(measurement, columns)] if measurement.ring else []
     return [*((line, "") for line in words), *bar_lines(measurement, columns), *((line, "") for line in ring)]
@@ -45,7 +45,7 @@ def in_words(measurement: Measurement) -> str:
 
 
 def _bars(measurement: Measurement, columns: int) -> Iterator[tuple[str, str]]:
-    """Yield (text, color) bars, with a | at the goal. A bar passes the | exactly if its number does."""
+    """Yield a bar chart's (text, color) rows, with a | at the goal. A bar crosses it if its value does."""
     goal, unit = measurement.goal, measurement.unit
     bars = measurement.bars or (("yours", measurement.value),)
     ours = [measurement.ours] if measurement.ours else []
@@ -57,6 +57,7 @@ def _bars(measurement: Measurement, columns: int) -> Iterator[tuple[str, str]]:
     at_goal = math.ceil(round(goal * scale, 6))
 
     def bar_row(label: str, number: float, mark: str) -> str:
+        """Return one row: the label, the number, and a bar drawn with the character `mark`."""
         length = math.ceil(round(number * scale, 6))
         beyond = max(1, length - at_goal) if number > goal else 0
         bar = f"{mark * min(length, at_goal):<{at_goal}}|{mark * beyond}"
@@ -70,6 +71,7 @@ def _bars(measurement: Measurement, columns: int) -> Iterator[tuple[str, str]]:
 
 
 def _ring_with_legend(keys: Sequence[RingKey], columns: int) -> list[str]:
+    """Return the lines of an ASCII hash ring that marks which keys move to another node, with a legend."""
     moved = sum(key.owner != key.new_owner for key in keys)
     sentences = (
         f"{moved} of {len(keys)} carts move.",
@@ -93,7 +95,7 @@ def _ring_with_legend(keys: Sequence[RingKey], columns: int) -> list[str]:
 
 
 def _draw_ring(keys: Sequence[RingKey]) -> list[str]:
-    """Fill the cells of a circle with evenly chosen keys, clockwise from the top."""
+    """Draw a sample of the keys as an ASCII circle, clockwise: * if a key moves, or else its node's digit."""
     rows, columns = range(-RING_RADIUS, RING_RADIUS + 1), range(-2 * RING_RADIUS - 1, 2 * RING_RADIUS + 2)
     cells = [(x, y) for x, y in product(columns, rows) if abs(math.hypot(x / 2, y) - RING_RADIUS) < 0.7]
     cells.sort(key=lambda cell: math.atan2(cell[0] / 2, -cell[1]) % math.tau)

@@ -28,16 +28,21 @@ class Executor:
     """Runs each part when its result is wanted. `verify` raises PieceError if the piece has cheated."""
 
     def __init__(self, runner: PartRunner, verify: Callable[[], object]) -> None:
+        """Use `runner` for the parts of checks. `verify` runs after each, and raises if the file cheated."""
         self.runner, self.verify = runner, verify
         self.results: dict[str, Check] = {}
         """By the name of their part. A part that has one doesn't run again."""
         self.activities: dict[str, Activity] = {}
 
     def result(self, wanted: Sequence[Part], on_news: Callable[[], object]) -> Check:
-        """Return the result of the first of these parts, and run it if needed. Call `on_news` on progress."""
+        """Return the result of `wanted[0]`, and run that part of a check unless its result is stored.
+
+        The rest of `wanted` is needed later, so a pool may start on it. `on_news` is called on progress.
+        """
         part = wanted[0]
 
         def record_activity(activity: Activity) -> None:
+            """Store the running part's progress, and notify the caller."""
             self.activities[part.name] = activity
             on_news()
 
@@ -46,10 +51,14 @@ class Executor:
         return self.results[part.name]
 
     def run(self, part: Part, on_activity: Callable[[Activity], object]) -> Check:
-        """Run one part, report its progress to `on_activity`, and verify that the file hasn't cheated."""
+        """Run one part of a check, and return its result. Raises PieceError if the file has cheated.
+
+        `on_activity` gets the progress a few times per second.
+        """
         began = told_at = time.monotonic()
 
         def report_if_due() -> None:
+            """Report the progress, unless the last report was less than `NEWS_S` seconds ago."""
             nonlocal told_at
             if time.monotonic() - told_at >= NEWS_S:
                 told_at = time.monotonic()
@@ -63,7 +72,10 @@ class Executor:
         return result
 
     def explained(self, part: Part) -> Check:
-        """Return a part's result with its failure shrunk and traced, and verify as `run` does."""
+        """Return the result of a part of a check, with any failure shrunk and traced to the reader's lines.
+
+        Raises PieceError if the file has cheated.
+        """
         result = self.runner.explained(part)
         self.verify()
         return result

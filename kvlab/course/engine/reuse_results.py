@@ -15,9 +15,10 @@ from kvlab.world.print_capture import Prints
 
 
 def still_valid(known: PartResults, text: str) -> dict[str, Check]:
-    """Return those cached results that also hold for the file's new text, by the name of their part.
+    """Return the cached results that also hold for the file's new `text`, by the name of their check's part.
 
-    A failure keeps its old digest, because its trace still has the old lines.
+    If more than comments and layout changed, none do.
+    A failure keeps its old digest, because its trace still has the old line numbers.
     """
     if known.text == text:
         return dict(known.results)
@@ -48,8 +49,9 @@ def depends_on_line_numbers(result: Check) -> bool:
 
 
 def _moved_lines(old: str, new: str) -> dict[int, int] | None:
-    """Return the new number of each line with a call. None if the code differs, or such a line was split.
+    """Map the line number of each call in the source `old` to its line number in the source `new`.
 
+    Return None if they differ in more than layout, or if the calls of one line are now on several.
     `same_code` forgives too much for this: an unused import can fail.
     """
     try:
@@ -69,4 +71,5 @@ def _moved_lines(old: str, new: str) -> dict[int, int] | None:
 
 
 def _renumber_prints(printed: Prints, lines: Mapping[int, int]) -> Prints:
+    """Return captured prints with their line numbers mapped from old to new. An unknown line becomes 0."""
     return replace(printed, lines=tuple(replace(one, line=lines.get(one.line, 0)) for one in printed.lines))

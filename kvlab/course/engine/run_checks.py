@@ -49,10 +49,13 @@ def run_checks(
     previous_text: str = "",
     passing_text: str = "",
 ) -> Iterator[Check]:
-    """Run the checks on a file one by one. Raises PieceError at once if it's no node, and UserError.
+    """Load the design in the file `piece`, and return an iterator that runs each check and yields its result.
 
-    Without `shrinks`, a random run that fails stays as long as it was, and no failure is explained.
-    `PartRunner` explains the two texts.
+    `only` names the checks to run (None: all). With `shrinks`, a failure is minimized and traced.
+    `previous_text` is what the file began as, and `passing_text` is the file at its last new milestone.
+    A report prefers the lines that have changed since those.
+
+    Raises PieceError at once if the file has no valid node, and UserError for an unknown file or check.
     """
     names = [spec.name for spec in suite.checks]
     for name in only or ():
@@ -75,7 +78,7 @@ class PartRunner:
     def __init__(
         self, suite: CheckSuite, piece: Path, seed: int, previous_text: str = "", passing_text: str = ""
     ) -> None:
-        """Load the file. Raises PieceError if it's no node, and UserError.
+        """Load the design in `piece`. Raises UserError if it's missing, and PieceError if it's invalid.
 
         A report prefers the lines that are new since `previous_text`, which the file began as. Even more, it
         prefers those since `passing_text`, the file at its last new milestone. Neither changes an outcome.
@@ -94,7 +97,10 @@ class PartRunner:
         return self._check_run.random_runs
 
     def run_check(self, spec: CheckSpec, *, shrinks: bool) -> Check:
-        """Run the parts of one check, up to the first that fails, and return their combined result."""
+        """Run the parts of one check, up to the first that fails, and return their combined result.
+
+        With `shrinks`, a failure is minimized and traced to the reader's lines.
+        """
         results: list[Check] = []
         for part in self._suite.check_parts([spec.name]):
             if all(result.passed for result in results):
@@ -103,7 +109,7 @@ class PartRunner:
 
     @without_await_warnings()
     def run(self, part: Part) -> Check:
-        """Run one part, and return its result. A failure isn't shrunk, and has no trace."""
+        """Run one part of a check, and return its result. `explained` can then shrink and trace a failure."""
         began = time.perf_counter()
         check_run = self._check_run = self._new_check_run()
         METER.begin(str(self._piece.absolute()), self._suite.steps)
@@ -128,7 +134,10 @@ class PartRunner:
 
     @without_await_warnings()
     def explained(self, part: Part) -> Check:
-        """Return a part's result with its failure shrunk and traced. Run it first, unless it just failed."""
+        """Return the result of a part of a check, with any failure shrunk and traced to the reader's lines.
+
+        Run the part first, unless it has just failed in `run`.
+        """
         if part not in self._failed and (result := self.run(part)).passed:
             return result
         result, check_run, failure = self._failed.pop(part)
@@ -138,15 +147,19 @@ class PartRunner:
         return replace(result, failure=report)
 
     def retraced(self, result: Check) -> Check:
-        """Return a cached failure with the line numbers of this file, which has the same code."""
+        """Replay a cached failure after a change of the file's layout. Return it with new line numbers."""
         assert result.failure is not None
         return replace(result, failure=retrace_failure(self._new_check_run(), result.failure, self._piece))
 
     def _new_check_run(self) -> CheckRun:
+        """Return fresh state for running one part of a check on this file."""
         return CheckRun(self._suite, self._config, self._seed, self._earlier)
 
     def _catch_failure(self, part: Part, check_run: CheckRun) -> CheckFailed | None:
-        """Run a part, and return its failure, or None if it passes. An error in the check counts as ours."""
+        """Run a part of a check, and return its failure, or None if it passes.
+
+        An unexpected exception becomes a failure that blames kvlab, and not the reader.
+        """
         failure = None
         try:
             self._suite.run_part(part, check_run)
@@ -160,7 +173,7 @@ class PartRunner:
         return failure if METER.error is None else _out_of_steps(METER.error, failure)
 
     def _demo_scenario(self, check_run: CheckRun) -> str:
-        """Return the text of the scenario that a passed part offers to watch, or "" if it offers none."""
+        """Return a scenario in which the reader can watch a check pass, or "" if the check recorded none."""
         if check_run.demo is None:
             return ""
         lines = cluster_line(check_run.config, self._piece), *merge_waits(check_run.demo)
@@ -168,7 +181,10 @@ class PartRunner:
 
 
 def cluster_of(suite: CheckSuite, piece: Path, seed: int) -> ClusterConfig:
-    """Load a design, and return the cluster on which the suite checks it. Raises PieceError or UserError."""
+    """Load the design in `piece`, and return the config of its test clusters. This resets the step budget.
+
+    Raises UserError if the file is missing, and PieceError if the suite can't check it.
+    """
     path = piece.absolute()
     if not path.is_file():
         raise UserError(f"there is no file {piece}")
@@ -182,9 +198,10 @@ def cluster_of(suite: CheckSuite, piece: Path, seed: int) -> ClusterConfig:
 
 
 def _out_of_steps(error: PieceError, before: CheckFailed | None) -> CheckFailed:
-    """Return the failure of a part that has used up its step budget, in place of its failure `before`.
+    """Return the "endless" failure of a check whose step budget ran out with this `error`.
 
-    The reader's code may have caught that error. Then the check may even have passed.
+    `before` is the failure that the check itself found, which is changed and returned.
+    It's None if the check passed, because the reader's code may have caught the error.
     """
     crash = crash_of(error, is_endless=True)
     failure = CheckFailed(crash) if before is None else before

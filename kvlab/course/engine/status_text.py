@@ -25,7 +25,7 @@ def so_far(status: CheckStatus, *, has_milestones: bool) -> str:
 
 
 def now_checking(status: CheckStatus) -> str:
-    """Return the label for the rule that is being checked."""
+    """Return the words that precede the current rule in the status line, such as "Now checking"."""
     if len(status.outcomes) == status.total:
         return "Now the optional one"
     if status.runs <= 1:
@@ -49,6 +49,7 @@ def elapsed(seconds: float) -> str:
 
 
 def progress_bar(status: CheckStatus) -> str:
+    """Return a bar such as `[##x..]`, with a mark for each check or milestone: passed, failed, not run."""
     signs = {CheckOutcome.PASSED: "#", CheckOutcome.NOT_TRIED: "."}
     return f"[{''.join(signs.get(outcome, 'x') for outcome in status.outcomes):.<{status.total}}]"
 

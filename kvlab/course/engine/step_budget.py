@@ -48,6 +48,7 @@ class Meter:
     """
 
     def __init__(self) -> None:
+        """Create a counter for the steps of the reader's code. It has no budget until `begin`."""
         self._batch: list[bool] = []
         # An `__iter__` of ours could meet a RecursionError, which would end the chain for good.
         in_turns: list[Iterable[bool]] = [self._batch, map(Meter._end_batch, repeat(self))]
@@ -69,17 +70,18 @@ class Meter:
         """Names the line at which the steps ran out. The reader's code may have caught it."""
 
     def renew(self) -> None:
-        """Give the next part of a check all steps again, unless they have run out."""
+        """Refill the step budget for the next phase of a check, unless it has already run out."""
         if self.error is None:
             self.begin(self._file, self._steps)
 
     @property
     def is_half_used(self) -> bool:
+        """Return whether more than half of the step budget is spent."""
         return self.left < self._steps // 2
 
     @contextmanager
     def pulsing(self, pulse: Callable[[], object]) -> Iterator[None]:
-        """Call `pulse` again and again while the checks make progress. So a slow machine isn't given up."""
+        """Call `pulse` regularly while the reader's code runs in this block, so a slow run isn't killed."""
         before, self._pulse = self._pulse, pulse
         try:
             yield
@@ -98,7 +100,11 @@ class Meter:
             self._batch.clear()
 
     def _end_batch(self) -> NoReturn:
-        """Count the batch that has ended, and let the chain go on with a new one. Raises PieceFailed."""
+        """Charge the steps since the last call to the budget. Raises PieceFailed if they exceed a limit.
+
+        For speed, steps are counted in batches, and the iterator `ticks` calls this after each.
+        Within the limits, refill the batch and raise StopIteration, which makes `ticks` move on to it.
+        """
         self.left -= len(self._batch)
         self._steps_by_code[sys._getframe(1).f_code.co_qualname] += len(self._batch)
         self._batch.clear()
@@ -115,7 +121,10 @@ class Meter:
         raise StopIteration
 
     def wait(self) -> bool:
-        """Count an `await` or a message."""
+        """Charge an `await` or a message to the budget, and restart the limit on steps without an `await`.
+
+        Return True, so that the instrumented code can put `wait() and` before an expression.
+        """
         self.left -= WAIT_STEPS
         self._waits += 1
         if self._waits % PULSE_WAITS == 0:
@@ -133,7 +142,7 @@ class Meter:
         self._waits = 0
 
     def hotspot(self) -> Hotspot | None:
-        """Return the function with the most steps since `reset_profile`, if it has very many."""
+        """Return the reader's function with the most steps since `reset_profile`, or None if it has few."""
         by_function: Counter[str] = Counter()
         for qualified, steps in self._steps_by_code.items():
             # A comprehension or a lambda counts for the function around it.
@@ -154,19 +163,25 @@ class CountedHost(NodeHost):
 
     @classmethod
     def watchdog(cls, config: ClusterConfig) -> AbstractContextManager[object]:
-        return nullcontext()  # it would look at the real clock
+        """Return a context that does nothing. The step budget ends endless loops without the real clock."""
+        return nullcontext()
 
     def run_file(self, tasks: Tasks) -> ModuleType:
+        """Execute the design's file with step counters compiled in, and return its module."""
         return run_counted(Path(self.stage.file), tasks)
 
     def _send(self, to: NodeId, frame: Frame, question: str = "") -> None:
+        """Send a message to a peer, and charge it to the step budget."""
         if not self.dead:  # after a flood, a loop that only sends must still count as one without an `await`
             METER.wait()
         super()._send(to, frame, question)
 
 
 def run_counted(path: Path, tasks: Tasks | None = None) -> ModuleType:
-    """Execute a design's file with step counters compiled in, and return its module. Raises PieceError."""
+    """Execute a design's file with step counters compiled in, and return its module. Raises PieceError.
+
+    `tasks` belongs to the node that will run the code. Pass None if you only inspect the module.
+    """
     counters = {
         _TICKS: METER.ticks,
         _STEP: METER.ticks.__next__,
@@ -179,6 +194,7 @@ def run_counted(path: Path, tasks: Tasks | None = None) -> ModuleType:
 
 @lru_cache(maxsize=4)
 def _compile_with_counters(text: str, path: str) -> CodeType:
+    """Compile this source with a call to the step counter in each function, loop and `await`."""
     tree = parsed(text, path)
     for node in list(ast.walk(tree)):
         match node:

@@ -26,7 +26,10 @@ class CheckSuite(Requirements, frozen=True, kw_only=True):
 
     @abstractmethod
     def check_parts(self, only: Collection[str] | None = None) -> list[Part]:
-        """Return the parts of all checks, or `only` of these. Their order decides which failure is first."""
+        """Split all checks, or those named in `only`, into parts that can run independently.
+
+        The order of the list decides which failure is reported first.
+        """
 
     @abstractmethod
     def import_checks(self) -> None:
@@ -34,11 +37,14 @@ class CheckSuite(Requirements, frozen=True, kw_only=True):
 
     @abstractmethod
     def run_part(self, part: Part, check_run: CheckRun) -> None:
-        """Run one part on the design. Raises CheckFailed."""
+        """Run one part of a check on the design of `check_run`. Raises CheckFailed if it fails."""
 
     @abstractmethod
     def stage_to_check(self, declared: Stage, piece: Path) -> Stage:
-        """Return the design's declaration, limited to what is checked. Raises PieceError if it lacks that."""
+        """Return the features and promises that the design `declared`, limited to those that are checked.
+
+        Raises PieceError, which names the file `piece`, if the design lacks a required method.
+        """
 
     @property
     def cluster_settings(self) -> dict[str, object]:

@@ -23,10 +23,12 @@ class Message(NamedTuple):
 
     @property
     def kind(self) -> str:
+        """Return the name of the message's type, or of the design's method that it calls or answers."""
         return kind(self.frame.body)
 
     @property
     def payload(self) -> bytes:
+        """Return the serialized arguments or result that the message carries, or b"" if it has none."""
         return getattr(self.frame.body, "packed", b"")
 
     @property
@@ -37,10 +39,11 @@ class Message(NamedTuple):
 
 @contextmanager
 def recording(world: SimWorld) -> Iterator[list[Message]]:
-    """Collect the messages that arrive during this block, with those that a `hold` takes."""
+    """Yield a list that collects each message that arrives during the block, even if a `hold` delays it."""
     messages: list[Message] = []
 
     def record_arrival(sender: str, receiver: str, frame: Frame) -> None:
+        """Add a message to the list, with the simulated time."""
         messages.append(Message(world.loop.now * 1000, sender, receiver, frame))
 
     world.network.on_arrival = record_arrival
@@ -62,6 +65,7 @@ def with_costliest_method(budget: OverBudget, messages: Sequence[Message]) -> Ov
         groups[method, is_answer and budget.cost == "bytes"].append(message)
 
     def cost_of(part: Sequence[Message]) -> int:
+        """Return the payload bytes of these messages or their number, whichever the budget limits."""
         return sum(len(message.payload) for message in part) if budget.cost == "bytes" else len(part)
 
     if not cost_of(messages):

@@ -33,7 +33,10 @@ class WorkerPool(Executor):
     """While you wait for one part, the other workers run those that you'll want later."""
 
     def __init__(self, local: Executor, size: int, *, whole: bool, current: str) -> None:
-        """Fork `size` workers. `whole`: go on after a failure. `current`: the reader's milestone."""
+        """Fork up to `size` workers, each with a copy of the executor `local`.
+
+        With `whole`, the checks go on after a failure. The milestone named `current` starts early.
+        """
         super().__init__(local.runner, local.verify)
         self._local, self._whole, self._current = local, whole, current
         self._workers: list[_Worker] = []
@@ -53,7 +56,10 @@ class WorkerPool(Executor):
         return self.results[part.name]
 
     def explained(self, part: Part) -> Check:
-        """Get a part's traced failure from the worker that found it, because that still has the run."""
+        """Return a failed part's result, shrunk and traced by its worker, because that still has the run.
+
+        If that worker is gone, do it here. Kill the other workers, unless the checks go on after a failure.
+        """
         worker = self._given.get(part)
         if not self._whole:
             for other in [one for one in self._workers if one is not worker]:
@@ -73,15 +79,16 @@ class WorkerPool(Executor):
             self._kill_worker(worker)
 
     def _assign_idle_workers(self, wanted: Sequence[Part]) -> None:
+        """Give each idle worker the most urgent of these parts of checks that hasn't started."""
         idle = [worker for worker in self._workers if worker.part is None]
-        waiting = sort_by_urgency(self._waiting(wanted), wanted[0], self._current)
+        waiting = sort_by_urgency(self._unstarted_parts(wanted), wanted[0], self._current)
         for worker, part in zip(idle, waiting, strict=False):
             worker.part, self._given[part] = part, worker
             with suppress(OSError):  # it has ended, and `_receive` will notice that
                 worker.connection.send((part, False))
 
-    def _waiting(self, wanted: Sequence[Part]) -> list[Part]:
-        """Return the parts that haven't begun, and may still count."""
+    def _unstarted_parts(self, wanted: Sequence[Part]) -> list[Part]:
+        """Return the unstarted parts of checks. If a failure ends the checks, omit the parts after it."""
         waiting = []
         for part in wanted:
             result = self.results.get(part.name)
@@ -109,12 +116,14 @@ class WorkerPool(Executor):
                 self.results[part.name], worker.part = news, None
 
     def _kill_worker(self, worker: _Worker) -> None:
+        """Kill a worker's process, wait for it to end, and remove it from the pool."""
         self._workers.remove(worker)
         os.kill(worker.pid, signal.SIGKILL)
         os.waitpid(worker.pid, 0)
         worker.connection.close()
 
     def _fork_worker(self) -> _Worker:
+        """Fork a process that runs parts of checks on request, and return its handle. Raises OSError."""
         ours, theirs = Pipe()
         if (pid := os.fork()) == 0:
             for connection in (ours, *(worker.connection for worker in self._workers)):
@@ -125,7 +134,7 @@ class WorkerPool(Executor):
 
 
 def sort_by_urgency(waiting: Sequence[Part], first: Part, current: str) -> list[Part]:
-    """Sort parts by when to start them: `first`, and then the `current` milestone, which likely fails.
+    """Sort parts of checks by when to start them: `first`, then the `current` milestone, which likely fails.
 
     Once the chapter's own milestones are done, the long parts come next. So all workers end together.
     """
@@ -141,6 +150,7 @@ def _serve_parts(local: Executor, connection: Connection) -> NoReturn:
     """
 
     def send_activity(activity: Activity) -> None:
+        """Send progress to the parent process. Exit if the parent is gone."""
         try:
             connection.send(activity)
         except OSError:  # this runs inside the reader's code, which might catch it

@@ -136,7 +136,10 @@ class Project(DesignExercise, frozen=True, kw_only=True):
         return asdict(found) if found else {}
 
     def stage_to_check(self, declared: Stage, piece: Path) -> Stage:
-        """Return the declaration with only the required methods, and without the design's own promises."""
+        """Return what the design `declared`, without its own promises and without unrequired delete or cas.
+
+        Raises PieceError if it lacks a method or a `context` parameter that the project requires.
+        """
         if self.cas and not declared.conditions:
             shape = "async def cas(self, key, old, new)"
             raise PieceError(piece, 0, f"the shop can't take a payment: expected `{shape}`")
@@ -202,7 +205,7 @@ class Case(Project, frozen=True, kw_only=True):
 
 
 def find(name_or_path: str | Path) -> Project:
-    """Read one of our projects or cases by its name, or a teacher's from its file. Raises UserError."""
+    """Load a built-in project or case by its name, or a teacher's from its .toml file. Raises UserError."""
     if name_or_path in PROJECTS:
         path = chapters_folder() / "projects" / f"{name_or_path}.toml"
     elif name_or_path in CASES:
@@ -216,7 +219,10 @@ def find(name_or_path: str | Path) -> Project:
 
 
 def _build_project(settings: ProjectFile, path: Path, *, is_teachers: bool) -> Project:
-    """Validate a file's settings, and return their Project or Case, with the numbers in its texts."""
+    """Validate the settings of the .toml file at `path`, and return their Project or Case. Raises Mistake.
+
+    Placeholders such as `{nodes}` in its texts are filled in. `is_teachers`: the file isn't built in.
+    """
     validate(settings, parses_scenarios=is_teachers)  # most commands read all of ours
     fields = asdict(settings)
     numbers = {name: f"{value:,}" for name, value in fields.items() if type(value) is int}
@@ -239,26 +245,30 @@ def _build_project(settings: ProjectFile, path: Path, *, is_teachers: bool) -> P
     fine_print = form.format(piece=settings.piece, wait_steps=WAIT_STEPS, stretch=stretch, **numbers).strip()
     fields.update(path=path, is_teachers=is_teachers, deletes=settings.deletes, fine_print=fine_print)
     if not starter:
-        return Project(**fields, starter_text=_empty_node(settings))
+        return Project(**fields, starter_text=_starter_source(settings))
     starter_file = starters.named_file(path, "starter", starter, ".py")
     level_files = (starters.named_file(path, "level", level, ".toml"),) if level else ()
     text = starters.starter_in(starter_file)
     return Case(**fields, starter_text=text, starter_file=starter_file, level_files=level_files)
 
 
-def _fill_in_numbers(text: str, numbers: dict[str, str], *place: str | int) -> str:
-    """Replace each `{name}` in a text by that number. Raises Mistake at this `place` for an unknown name."""
+def _fill_in_numbers(text: str, numbers: dict[str, str], *toml_keys: str | int) -> str:
+    """Replace each `{name}` in a text by `numbers[name]`. Raises Mistake for an unknown name.
+
+    `toml_keys` is the path to the text in the project's file, for that error.
+    """
 
     def look_up(found: re.Match[str]) -> str:
+        """Return the number for one `{name}`. Raises Mistake if there is none."""
         if found[1] not in numbers:
-            raise Mistake(place, f"{found[0]} isn't one of this project's numbers: {', '.join(numbers)}")
+            raise Mistake(toml_keys, f"{found[0]} isn't one of this project's numbers: {', '.join(numbers)}")
         return numbers[found[1]]
 
     return re.sub(r"(?<!\{)\{(\w+)\}", look_up, text).replace("{{", "{").replace("}}", "}").strip()
 
 
-def _empty_node(settings: ProjectFile) -> str:
-    """Return the starter of a project: a class whose required methods aren't written yet."""
+def _starter_source(settings: ProjectFile) -> str:
+    """Return the source of a project's starter file: a node whose required methods aren't written yet."""
     title = settings.title.replace("\\", "").replace('"', "'")
     text = _STARTER + (_DELETE if settings.deletes else "") + (_CAS if settings.cas else "")
     return text.format(title=title, context=", context" if settings.has_siblings else "")

@@ -124,7 +124,7 @@ class ProjectFile(Requirements, frozen=True, kw_only=True):
 
     @property
     def features(self) -> tuple[str, ...]:
-        """Return what a scenario may expect of each design, besides reads, writes and deletes."""
+        """Return which of these features a design must have: "conditions" (cas), "contexts" (siblings)."""
         asked = {"conditions": self.cas, "contexts": self.has_siblings}
         return tuple(feature for feature, is_asked in asked.items() if is_asked)
 
@@ -135,7 +135,10 @@ class ProjectFile(Requirements, frozen=True, kw_only=True):
 
 
 def validate(settings: ProjectFile, *, parses_scenarios: bool) -> None:
-    """Raise Mistake if the settings contradict each other. To parse their scenarios takes the simulator."""
+    """Raise Mistake if the settings of a project's file are wrong, or contradict each other.
+
+    With `parses_scenarios`, also validate its scenarios. That is slower, because it imports the simulator.
+    """
     _validate_top_level(settings)
     for index, check in enumerate(settings.checks):
         _validate_check(settings, index)
@@ -176,12 +179,13 @@ def _judges_siblings(check: ProjectCheck) -> bool:
 
 
 def _validate_check(settings: ProjectFile, index: int) -> None:
-    """Raise Mistake if the check with this index has settings that its trials or the project don't allow."""
+    """Raise Mistake if `settings.checks[index]` has a bad name, or settings that don't fit what it tests."""
     check = settings.checks[index]
     allowed = FAULTS.get(check.trial, ())
     most_away = settings.nodes - 1 if settings.always_open else (settings.nodes - 1) // 2
 
     def mistake(field: str, what: str) -> Mistake:
+        """Return the error with the message `what` for this field of the check."""
         return Mistake(("checks", index, field), what)
 
     if not re.fullmatch(r"[a-z][a-z0-9_]*", check.name):
@@ -226,7 +230,7 @@ def _validate_scenario(settings: ProjectFile, index: int) -> None:
 
 
 def _validate_attack(settings: ProjectFile, index: int) -> None:
-    """Raise Mistake if the attack with this index names an unknown check, fault or server."""
+    """Raise Mistake if the attack `settings.casts[index]` names an unknown check, fault or server."""
     attack = settings.casts[index]
     names = [check.name for check in settings.checks]
     nodes = [f"n{number}" for number in range(1, settings.nodes + 1)]
@@ -240,7 +244,7 @@ def _validate_attack(settings: ProjectFile, index: int) -> None:
 
 
 def _validate_attack_scenario(settings: ProjectFile, index: int) -> None:
-    """Raise Mistake if the lines of the attack with this index can't run on every design."""
+    """Raise Mistake if the scenario of the attack `settings.casts[index]` can't run on every design."""
     from kvlab.course.projects.attacks.scenario import problem_in  # a list of projects needs no simulator
 
     if problem := problem_in(settings.casts[index], settings.nodes, settings.features):

@@ -49,7 +49,10 @@ TRIALS: dict[CheckKind, Callable[[CheckRun, ProjectCheck], None]] = {
 def run_trials(
     check_run: CheckRun, check: ProjectCheck, attacks: Sequence[AttackSpec], starter_text: str
 ) -> None:
-    """Run a check's scripted trials, then its own of these attacks, then the fuzzer. Raises CheckFailed."""
+    """Run one check of a project: its scripted tests, the `attacks` that name it, then any fuzzing.
+
+    Raises CheckFailed. `starter_text` is the code that the reader began with, which the attacks need.
+    """
     for trial in (check.trial, *check.also):
         if trial is not CheckKind.RANDOM:
             TRIALS[trial](check_run, check)
