@@ -20,7 +20,10 @@ CACHE = ".kvlab-cache"
 
 
 def load(workspace: Workspace | None, exercise: Exercise) -> Checkpoint | None:
-    """Return the checkpoint of a step, which is empty at first. None: this exercise can't have one."""
+    """Return the saved checkpoint: the reader's code when it last reached a new milestone.
+
+    It's empty if none is saved. Return None without a workspace, or if the exercise has no milestones.
+    """
     if workspace is None or not exercise.milestones:
         return None
     try:
@@ -30,13 +33,16 @@ def load(workspace: Workspace | None, exercise: Exercise) -> Checkpoint | None:
 
 
 def save(workspace: Workspace, exercise: Exercise, verdict: Verdict) -> None:
-    """Write the verdict's checkpoint to the workspace, if it has a new one."""
+    """Save the verdict's checkpoint (the code at its last milestone), if it differs from the saved one."""
     if verdict.progress.checkpoint is not None and verdict.progress.checkpoint != load(workspace, exercise):
         _write_checkpoint(workspace, exercise, verdict.progress.checkpoint)
 
 
 def save_early(workspace: Workspace, exercise: Exercise, status: CheckStatus, text: str) -> None:
-    """Save a checkpoint from the status of running checks, because a new edit may end them at any moment."""
+    """Save a checkpoint while the checks of the code `text` still run, because a new edit may end them.
+
+    Do so only if `status` has a verdict already, or shows that the step's new milestones have all passed.
+    """
     if status.verdict is not None:
         if status.verdict.is_grade:
             save(workspace, exercise, status.verdict)
@@ -47,6 +53,7 @@ def save_early(workspace: Workspace, exercise: Exercise, status: CheckStatus, te
 
 
 def _write_checkpoint(workspace: Workspace, exercise: Exercise, checkpoint: Checkpoint) -> None:
+    """Write the checkpoint to the workspace's cache folder, which git ignores. Ignore any OSError."""
     path = _checkpoint_path(workspace, exercise)
     with suppress(OSError):
         path.parent.mkdir(exist_ok=True)
@@ -61,4 +68,5 @@ def forget(workspace: Workspace, exercise: Exercise) -> None:
 
 
 def _checkpoint_path(workspace: Workspace, exercise: Exercise) -> Path:
+    """Return the path of the JSON file for this exercise's checkpoint. It may not exist."""
     return workspace.folder / CACHE / f"{exercise.key}.json"

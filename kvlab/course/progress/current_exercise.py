@@ -18,7 +18,7 @@ from kvlab.course.workspace import Workspace, project_in
 
 
 def resolved(typed: Key) -> Key:
-    """Replace the name of a teacher's project in the workspace by its file. Return other keys as is."""
+    """Return the path of the teacher's project that the reader `typed` by name. Return other keys as is."""
     name = str(typed).lower().replace("_", "-")
     is_file = name.endswith(PROJECT_ENDING) and Path(str(typed)).is_file()
     if is_file or name.isdecimal() or name in (*PROJECTS, *MYDB_STEPS):
@@ -32,50 +32,57 @@ def resolved(typed: Key) -> Key:
 
 
 def chosen(workspace: Workspace, typed: Key | None) -> Exercise:
-    """Return the exercise that the reader has named, or with None the one that they are working on."""
+    """Return the exercise whose key the reader `typed`, or with None the one that they are working on."""
     if typed is not None:
         return find_exercise(resolved(typed))
     here = _exercise_of_current_folder(workspace)
     if here is not None and here.key not in workspace.built():
         return here
-    last, own = _saved_last(workspace), way(workspace.progress())
-    if own.is_writing and (last is None or not _is_side_work(workspace, last)):
-        return find_exercise(own.here.key_on(own.track))
-    if own.track is Track.MYDB:
-        return _on_track_of_mydb(workspace, last, own)
+    last, position = _last_edited_exercise(workspace), way(workspace.progress())
+    if position.is_writing and (last is None or not _is_side_work(workspace, last)):
+        return find_exercise(position.here.key_on(position.track))
+    if position.track is Track.MYDB:
+        return _current_mydb_exercise(workspace, last, position)
     return last if last and last.is_design else chapter(current(workspace))
 
 
-def _on_track_of_mydb(workspace: Workspace, last: Exercise | None, own: Way) -> Exercise:
-    """Return the exercise that was edited `last`. If that's a Build that passes, return the next one."""
+def _current_mydb_exercise(workspace: Workspace, last_edited: Exercise | None, position: Way) -> Exercise:
+    """Return the exercise to work on, for a reader who builds their own database (mydb).
+
+    That is `last_edited`, unless it's None, or a chapter's coding exercise that passes. Then it's the first
+    unfinished one from the reader's `position` in the course on. If all pass, it's `last_edited` or the last.
+    """
     done = workspace.done()
-    if last is not None:
-        is_build = last.build_chapter is not None or last.starts_as_copy
-        if not is_build or (last.key, "build") not in done:
-            return last
-    for stop in path()[path().index(own.here) :]:
+    if last_edited is not None:
+        is_build = last_edited.build_chapter is not None or last_edited.starts_as_copy
+        if not is_build or (last_edited.key, "build") not in done:
+            return last_edited
+    for stop in path()[path().index(position.here) :]:
         is_wanted = stop.step is Step.BUILD and stop.chapter in workspace.course()
         if is_wanted and not stop.is_done(done):
-            return find_exercise(stop.key_on(own.track))
-    return last or find_exercise(MYDB[-1])
+            return find_exercise(stop.key_on(position.track))
+    return last_edited or find_exercise(MYDB[-1])
 
 
 def _is_side_work(workspace: Workspace, exercise: Exercise) -> bool:
-    """Return whether editing this exercise leaves the reader's place in the course as it is: a project, code
-    that had passed, or code of the other track that doesn't pass yet."""
+    """Return whether editing this exercise leaves the reader's current step in the course as it is.
+
+    That holds for a project, code that had passed, and unfinished code of the track that they didn't choose.
+    """
     stop = stop_of(exercise.key, "build", {})
     if stop is None or exercise.key in workspace.changed():
         return True
     if stop.key_on(workspace.track()) == exercise.key or (exercise.key, "build") in workspace.noted():
         return False
     # The other track counts only until the reader's own one has a newer edit.
-    own = way(workspace.progress())
-    at_place = find_exercise(own.here.key_on(own.track))
+    position = way(workspace.progress())
+    at_place = find_exercise(position.here.key_on(position.track))
     file, edited = workspace.chapter_folder(at_place) / at_place.piece, edits_in(workspace.folder).in_order
     return file in edited and workspace.piece(exercise) in edited[edited.index(file) :]
 
 
 def _exercise_of_current_folder(workspace: Workspace) -> Exercise | None:
+    """Return the exercise whose folder contains the working directory, or None."""
     here = Path.cwd()
     for folder in workspace_files.folders(workspace.folder):
         if here.is_relative_to(folder):
@@ -86,8 +93,8 @@ def _exercise_of_current_folder(workspace: Workspace) -> Exercise | None:
     return None
 
 
-def _saved_last(workspace: Workspace) -> Exercise | None:
-    """Return the exercise whose code the reader has changed last."""
+def _last_edited_exercise(workspace: Workspace) -> Exercise | None:
+    """Return the exercise whose code the reader has changed last, or None if they have edited none."""
     ours = {workspace.chapter_folder(exercise): exercise for exercise in exercises().values()}
     teachers = workspace_files.folders(workspace.folder)
     for file in reversed(edits_in(workspace.folder).in_order):
@@ -99,7 +106,10 @@ def _saved_last(workspace: Workspace) -> Exercise | None:
 
 
 def current(workspace: Workspace) -> int:
-    """Return the chapter whose piece the reader changed last. If it passes, return the next one to do."""
+    """Return the number of the chapter whose piece the reader edited last, or else of the first chapter.
+
+    If that piece passes, return the next chapter whose piece doesn't, or the last chapter if all pass.
+    """
     begun = {path: number for number, path in workspace.begun().items()}
     edited = [begun[file] for file in edits_in(workspace.folder).in_order if file in begun]
     first, *_, last = workspace.course()
@@ -108,7 +118,7 @@ def current(workspace: Workspace) -> int:
 
 
 def next_after(workspace: Workspace, number: int) -> int | None:
-    """Return the next chapter whose piece doesn't pass yet. After the last chapter comes the first."""
+    """Return the next chapter after `number` whose piece doesn't pass, wrapping around. None: no other."""
     done = workspace.done()
     later = sorted(workspace.course(), key=lambda other: (other <= number, other))
     return next((other for other in later if other != number and (other, "build") not in done), None)

@@ -28,9 +28,10 @@ BACKUP = "backup="
 
 
 def begin(workspace: Workspace, exercise: Exercise) -> bool:
-    """Make sure that a step of mydb has its files. Returns whether the reader's file is new to them.
+    """Create the files of a step of mydb, if needed. Return whether the reader sees its code the first time.
 
-    Raises UserError or OSError.
+    An unedited copy is replaced if the previous step has since passed with other code. For other exercises,
+    do nothing and return False. Raises UserError or OSError.
     """
     if not exercise.starts_as_copy:
         return False
@@ -39,7 +40,7 @@ def begin(workspace: Workspace, exercise: Exercise) -> bool:
     with locked(folder):
         is_new = not (folder / exercise.piece).exists() or _was_copied_too_early(workspace, exercise)
         if is_new:
-            _copy_starting_file(workspace, exercise, ours=False, is_unasked=True)
+            _copy_starting_file(workspace, exercise, use_starter=False, is_automatic=True)
         elif _came_with_the_workspace(workspace, exercise):
             workspace.note(exercise.key, FROM, f"{OURS} {workspace.version(exercise)}")
             return True
@@ -47,21 +48,24 @@ def begin(workspace: Workspace, exercise: Exercise) -> bool:
 
 
 def reset(workspace: Workspace, exercise: Exercise, *, ours: bool = False) -> Path | None:
-    """Replace the reader's file of a step by a new copy. Return the old file's backup, if there is one."""
+    """Restart a step of mydb from the reader's previous file. Return the old file's backup, or None.
+
+    With `ours`, or if they have no such file, start from kvlab's starter.
+    """
     workspace.keep_track()
     (folder := workspace.chapter_folder(exercise)).mkdir(parents=True, exist_ok=True)
     with locked(folder):
-        return _copy_starting_file(workspace, exercise, ours=ours)
+        return _copy_starting_file(workspace, exercise, use_starter=ours)
 
 
 def readers_previous_step(workspace: Workspace, exercise: Exercise) -> Exercise | None:
-    """Return the step before, if the reader has a file of it. A copy that they only looked at is none."""
+    """Return the previous step of mydb if the reader has edited or passed it, and else None."""
     before = exercise.previous
     return before if before and (workspace.has_begun(before) or _passes(workspace, before)) else None
 
 
 def origin(workspace: Workspace, exercise: Exercise) -> str:
-    """Say what the reader's file began as. "" if that isn't known, as in a file from elsewhere."""
+    """Return a sentence that says what the reader's file of this step was copied from. "" if unknown."""
     words, before = _origin_words(workspace, exercise), exercise.previous
     if not words:
         return ""
@@ -78,7 +82,10 @@ def origin(workspace: Workspace, exercise: Exercise) -> str:
 
 
 def earlier_text(workspace: Workspace | None, exercise: Exercise) -> str:
-    """Return the file that this step of mydb builds on: the one it began as. "" if there is none."""
+    """Return the code that this step of mydb builds on: kvlab's starter, or the reader's previous file.
+
+    Return "" if there is none, or the exercise is no step of mydb.
+    """
     if workspace is None or not exercise.starts_as_copy:
         return ""
     if OURS in _origin_words(workspace, exercise):
@@ -91,12 +98,12 @@ def earlier_text(workspace: Workspace | None, exercise: Exercise) -> str:
 
 
 def is_from_yours(workspace: Workspace, exercise: Exercise) -> bool:
-    """Return whether the step's file began as a copy of the reader's own file, and not of ours."""
+    """Return whether the step's file began as a copy of the reader's previous file, not of the starter."""
     return YOURS in _origin_words(workspace, exercise)
 
 
 def _origin_words(workspace: Workspace, exercise: Exercise) -> list[str]:
-    """Return the words of the progress file's note on where the step's file was copied from."""
+    """Return the words of the progress entry on the file's origin, such as ["yours", "file=..."], or []."""
     return workspace.noted().get((exercise.key, FROM), "").split()
 
 
@@ -106,13 +113,13 @@ def _passes(workspace: Workspace, exercise: Exercise) -> bool:
 
 
 def _came_with_the_workspace(workspace: Workspace, exercise: Exercise) -> bool:
-    """Return whether this is the first step's file, and the reader hasn't opened that step yet."""
+    """Return whether this is the first step of mydb, and the reader has neither opened nor edited it."""
     is_first = exercise.previous is None
     return is_first and not _origin_words(workspace, exercise) and not workspace.has_begun(exercise)
 
 
 def _was_copied_too_early(workspace: Workspace, exercise: Exercise) -> bool:
-    """Return whether the reader only had a look at this step, and has finished the one before since."""
+    """Return whether this step's file is an unedited copy, and the step before now passes with other code."""
     words, before = _origin_words(workspace, exercise), exercise.previous
     if before is None or not words or CHOSEN in words or (exercise.key, "build") in workspace.noted():
         return False
@@ -123,18 +130,26 @@ def _was_copied_too_early(workspace: Workspace, exercise: Exercise) -> bool:
 
 
 def _copy_starting_file(
-    workspace: Workspace, exercise: Exercise, *, ours: bool, is_unasked: bool = False
+    workspace: Workspace, exercise: Exercise, *, use_starter: bool, is_automatic: bool = False
 ) -> Path | None:
-    """Copy the reader's previous file, or else ours, to this step. Return the old file's backup or None."""
+    """Write a step's file, and save its origin in the progress file. Return the old file's backup or None.
+
+    Copy the reader's previous file, or kvlab's starter if they have none or `use_starter` is set.
+    `is_automatic`: the reader didn't ask for this, so the origin names the backup if they had edited it.
+    """
     target = workspace.chapter_folder(exercise) / exercise.piece
-    if not ours and (before := readers_previous_step(workspace, exercise)):
+    if not use_starter and (before := readers_previous_step(workspace, exercise)):
         code, source = workspace.piece(before).read_bytes(), YOURS
     else:
-        code, source = exercise.starter_text.encode(), f"{OURS} {CHOSEN}" if ours else OURS
+        code, source = exercise.starter_text.encode(), f"{OURS} {CHOSEN}" if use_starter else OURS
     workspace.give(exercise, Updated())
     checkpoints.forget(workspace, exercise)
     kept = target.rename(free_name(target)) if target.exists() else None
-    if kept and is_unasked and not names_text(" ".join(_origin_words(workspace, exercise)), read_text(kept)):
+    if (
+        kept
+        and is_automatic
+        and not names_text(" ".join(_origin_words(workspace, exercise)), read_text(kept))
+    ):
         source += f" {BACKUP}{kept.name}"
     # The note comes first. Without it, the copy would look like new work, and move the reader's place.
     workspace.note(exercise.key, FROM, f"{source} {version_of(text_of(code))}")

@@ -29,6 +29,7 @@ class AnswerReader:
     """What the grader itself has written so far. The piece doesn't know the secret."""
 
     def __init__(self, path: Path, secret: str) -> None:
+        """Prepare to read a grader's answer file. Only the lines that begin with `secret` will count."""
         self._path, self._secret, self._position = path, secret.encode(), 0
         self.verdicts: list[Verdict] = []
         self.status = CheckStatus()
@@ -36,7 +37,7 @@ class AnswerReader:
         self.questions: FileQuestions | None = None
 
     def read_new_lines(self) -> None:
-        """Record the answers that the grader has written since the last call."""
+        """Update `verdicts`, `status`, `results` and `questions` from the grader's new, complete lines."""
         if not self._path.exists():
             return
         with self._path.open("rb") as file:
@@ -49,6 +50,7 @@ class AnswerReader:
                     self._record_answer(msgspec.json.decode(line.removeprefix(self._secret), type=Answer))
 
     def _record_answer(self, answer: Answer) -> None:
+        """Add an answer's verdict and results to those so far. Its status or questions replace the last."""
         if answer.verdict is not None:
             self.verdicts.append(answer.verdict)
         self.status = answer.status or self.status

@@ -37,12 +37,13 @@ Report = Callable[[CheckStatus], None]
 
 
 def usable_cores() -> int:
+    """Return how many CPU cores the checks of one design may use: those available, up to CORES_MAX."""
     cores = len(os.sched_getaffinity(0)) if sys.platform == "linux" else os.cpu_count()
     return min(cores or 1, CORES_MAX)
 
 
 def ignore(_: CheckStatus) -> None:
-    """Discard a status. This is the Report of a caller that only waits."""
+    """Discard a status. This is the callback of a caller that shows no progress."""
 
 
 START = "import gc; gc.disable(); from kvlab.course.runner import grader_main; grader_main.main({!r})"
@@ -72,7 +73,7 @@ class GraderOutput(msgspec.Struct, frozen=True):
 
 
 def patience_s(limit_s: float) -> float:
-    """Return how long to wait, by the clock, for a process that may compute for this long."""
+    """Return the wall-clock timeout, in seconds, for a process with this limit of CPU time."""
     return 2 * limit_s + 10
 
 
@@ -80,7 +81,7 @@ class GraderProcess:
     """A process that does one job. Its imports take longer than most checks, so you can start it early."""
 
     def __init__(self, ahead_of: Exercise | None = None) -> None:
-        """Start the process. While it waits for its job, it loads what the checks of `ahead_of` need."""
+        """Start the process. While it waits for a job, it preloads the checks of the exercise `ahead_of`."""
         self._stderr = tempfile.TemporaryFile()  # noqa: SIM115  # `close` closes it
         self._used = False
         self._process = subprocess.Popen(
@@ -94,11 +95,13 @@ class GraderProcess:
 
     @property
     def pid(self) -> int:
+        """Return the process ID of the grader."""
         return self._process.pid
 
     def run(self, job: Job, report: Report | None = None) -> GraderOutput:
-        """Send a job to the process, wait for it to exit, and return its output.
+        """Send a job to the process, wait until it exits, and return its output. Call this only once.
 
+        `report` gets status updates, in another thread. A timeout or a crash shows in the output's exit code.
         The job goes in through stdin, because `ps` would show the seed. It contains a new secret each time.
         Only the grader knows it, so a line without it isn't a verdict.
         """
@@ -130,7 +133,7 @@ class GraderProcess:
             os.killpg(self.pid, signal.SIGKILL)
 
     def close(self) -> None:
-        """End a process that never got a job."""
+        """Kill the process if it never got a job. Otherwise do nothing, because `run` cleans up."""
         if not self._used:
             self._used = True
             self.kill()
@@ -140,7 +143,7 @@ class GraderProcess:
 
 @contextlib.contextmanager
 def _exiting_on_hangup() -> Iterator[None]:
-    """Turn SIGHUP and SIGTERM into SystemExit, or the grader's session would outlive a closed terminal."""
+    """Turn SIGHUP and SIGTERM into SystemExit in a `with` block, or a grader would outlive its terminal."""
     endings = [one for one in (signal.SIGHUP, signal.SIGTERM) if signal.getsignal(one) == signal.SIG_DFL]
     if threading.current_thread() is not threading.main_thread():
         endings = []
@@ -180,9 +183,10 @@ def check_piece(
     process: GraderProcess | None = None,
     report: Report | None = None,
 ) -> Verdict:
-    """Check one file in a grader's process. Raises PieceGone, or KvlabError if the grader has a bug.
+    """Check a piece or a design in a new grader's process, or in the unused `process`. Return the verdict.
 
-    Only the checks of a design take long enough to `report` their status.
+    A design's results may come from the cache, and go to it, as `options` say. Only a design takes long
+    enough to `report` its status. Raises PieceGone if the file disappears, or KvlabError for a grader's bug.
     """
     empty, cache = exercise.empty_verdict(piece, options.seed), None
     if exercise.is_design and options.caching is not Caching.OFF:
@@ -204,14 +208,17 @@ def check_piece(
         return _with_accident(empty, f"the system refused what the checks need: {error.strerror}")
     if not piece.is_file():
         raise PieceGone(f"{piece} isn't there any more. Put it back, and check it again")
-    verdict = output.verdicts[0] if output.verdicts else _unfinished(exercise, empty, output, limit_s)
+    verdict = output.verdicts[0] if output.verdicts else _unfinished_verdict(exercise, empty, output, limit_s)
     if cache:
         cache.store(output.results, verdict)
     return verdict
 
 
-def _unfinished(exercise: Exercise, empty: Verdict, output: GraderOutput, limit_s: float) -> Verdict:
-    """Return the verdict of a process that wrote none: the code's failure, or the machine's accident."""
+def _unfinished_verdict(exercise: Exercise, empty: Verdict, output: GraderOutput, limit_s: float) -> Verdict:
+    """Return `empty`, a verdict without results, with the reason why the grader ended before it wrote one.
+
+    That is the reader's code, or the machine. Raises KvlabError if it's a bug of the grader.
+    """
     if -output.code in _FROM_OUTSIDE:
         name = signal.Signals(-output.code).name
         return _with_accident(empty, f"their process was ended from outside ({name}). Maybe memory was short")
@@ -237,7 +244,7 @@ def _unfinished(exercise: Exercise, empty: Verdict, output: GraderOutput, limit_
     return replace(empty, problem=loader.failure_of(PieceFailed(empty.piece, line, said)))
 
 
-def _with_accident(empty: Verdict, what: str) -> Verdict:
-    """Return a verdict that says how the machine kept the checks from finishing. It's no grade."""
-    problem = Failure(got=f"the checks couldn't finish: {what}", file=Path(empty.piece).name)
-    return replace(empty, problem=problem, accident=what)
+def _with_accident(empty: Verdict, reason: str) -> Verdict:
+    """Return the verdict `empty` with the `reason` why the machine couldn't finish. It counts as no grade."""
+    problem = Failure(got=f"the checks couldn't finish: {reason}", file=Path(empty.piece).name)
+    return replace(empty, problem=problem, accident=reason)

@@ -28,12 +28,15 @@ _ATTACHED = re.compile(r"[*-] |\d+\. | {4}")
 
 
 def has_hints_by_part(exercise: Exercise) -> TypeGuard[Piece]:
-    """Return whether the hints of this exercise change from part to part."""
+    """Return whether the exercise is a piece that is written in several parts, each with its own hints."""
     return isinstance(exercise, Piece) and bool(exercise.parts)
 
 
 def hints_for(exercise: Exercise, verdict: Verdict | None) -> Sequence[ExerciseHint]:
-    """Return the hints that fit this verdict's first failure. Their number is always the same."""
+    """Return the exercise's hints, adapted to the part of the piece that has the verdict's first failure.
+
+    Without a verdict or a failure, return them unchanged. Their number is always the same.
+    """
     if not has_hints_by_part(exercise) or verdict is None or verdict.first is None:
         return exercise.hints
     parts = in_parts(verdict)
@@ -59,7 +62,7 @@ def hints_for(exercise: Exercise, verdict: Verdict | None) -> Sequence[ExerciseH
 
 
 def milestone_to_help_with(verdict: Verdict) -> Milestone:
-    """Return the milestone whose tips fit: the first that fails. Raises UserError if there is none."""
+    """Return the first milestone that fails, to give hints for. Raises UserError if none fails or ran."""
     if (problem := verdict.problem) is not None:
         first_line = problem.got.partition("\n")[0]
         raise UserError(f"no check could run, so no tip fits yet. {problem.place}: {first_line}")
@@ -71,7 +74,10 @@ def milestone_to_help_with(verdict: Verdict) -> Milestone:
 
 
 def _functions_by_check(exercise: Piece) -> dict[str, list[str]]:
-    """Return the functions that each check's `@about` names, such as `judge` for Membership.judge."""
+    """Return {check name: names of the functions that it tests}, from the `@about` decorators.
+
+    A method's name has no class: `judge` for Membership.judge.
+    """
     return {
         check.name: [
             ast.literal_eval(function).rpartition(".")[2]
@@ -85,7 +91,7 @@ def _functions_by_check(exercise: Piece) -> dict[str, list[str]]:
 
 
 def _without_paragraphs_about(text: str, functions: Collection[str]) -> str:
-    """Leave out the paragraphs about these functions, unless nothing would be left."""
+    """Return a hint's text without the paragraphs about these functions, or whole if none would be left."""
     kept, is_wanted = [], True
     for paragraph in text.split("\n\n"):
         if not _ATTACHED.match(paragraph):

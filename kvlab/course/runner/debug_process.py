@@ -33,7 +33,10 @@ START = "import sys; from kvlab.course.runner import debug_process; debug_proces
 
 
 def debug_design(exercise: Exercise, verdict: Verdict) -> None:
-    """Run the verdict's first failure again in the debugger. If there is none, run all of its checks."""
+    """Replay the verdict's first failure in an interactive debugger's process, and wait until that ends.
+
+    If all checks passed, run them again and stop at each breakpoint(). If none could run, only print that.
+    """
     print(flush=True)
     if verdict.first is None and not verdict.passed:
         print(sentences("The checks have no run to show, so the debugger doesn't open."))
@@ -53,12 +56,15 @@ def debug_design(exercise: Exercise, verdict: Verdict) -> None:
             signal.signal(signal.SIGINT, before)
 
 
-def main(found_by: str, verdict_file: str) -> None:
-    """Debug the verdict in this file, and exit. This is the entry point of the debugger's process."""
+def main(exercise_key: str, verdict_file: str) -> None:
+    """Debug the verdict in this JSON file, and exit. This is the entry point of the debugger's process.
+
+    `exercise_key` is the exercise's name, or the path of a teacher's project.
+    """
     signal.signal(signal.SIGINT, signal.SIG_DFL)  # outside the prompt, Ctrl-C ends any loop at once
     sys.unraisablehook = lambda _: None  # after a simulation, unfinished coroutines are normal
     with suppress(Quit):
-        _debug(find_design_exercise(found_by), decode_verdict(Path(verdict_file).read_bytes()))
+        _debug(find_design_exercise(exercise_key), decode_verdict(Path(verdict_file).read_bytes()))
     sys.stdout.flush()
     os._exit(0)  # at once, so no `finally` of a waiting method reaches a breakpoint
 

@@ -44,7 +44,10 @@ FILE_BYTES_MAX = 64 * 1024 * 1024
 
 
 def main(ahead_of: Key | None = None) -> None:
-    """Wait for a job, do it, and exit. While waiting, load what the checks of this exercise need."""
+    """Read one Job from stdin, write its answers to the job's folder, and exit the process.
+
+    While waiting for the job, preload what the checks of the exercise `ahead_of` need.
+    """
     sys.unraisablehook = lambda _: None  # after a simulation, unfinished coroutines are normal
     signal.signal(signal.SIGALRM, signal.SIG_IGN)  # turns off the simulator's guard. Ours counts CPU time
     if ahead_of is not None and not select.select([sys.stdin], [], [], 0)[0]:  # the job may be there already
@@ -70,7 +73,11 @@ def check_in_process(
     known: PartResults | None = None,
     on_answer: Callable[[Answer], object] = lambda _: None,
 ) -> Verdict:
-    """Check a file in this process. `on_answer` gets a design's status, and with `known` its new results."""
+    """Check a piece or a design in this process, and return its verdict.
+
+    For a design, `on_answer` gets status updates. `known` has cached results of parts of checks, to reuse.
+    Unless it's None, `on_answer` also gets each result that is worth caching.
+    """
     if isinstance(exercise, Piece):
         return PieceChecker(exercise, piece, options).verdict()
     from kvlab.course.runner.project_checker import DesignChecker
@@ -83,7 +90,7 @@ def check_in_process(
 
 
 def _warm_up(exercise: Exercise) -> None:
-    """Run a short check on our own code, so that the real job waits for no import."""
+    """Run a short check on a starter file, so that a later job for this exercise waits for no import."""
     if isinstance(exercise, Piece):
         checking.play(f"cluster stage={exercise.number}\nput k v")  # the first cluster is three times as slow
         importlib.import_module("kvlab.course.pieces.host")
@@ -97,7 +104,7 @@ def _warm_up(exercise: Exercise) -> None:
 
 
 def _run_job(job: Job) -> None:
-    """Limit this process, and write the answer for each of the job's files."""
+    """Set this process's resource limits, and do the job. Write the results to `answer` in its folder."""
     _set_limits(job)
     exercise = find_exercise(job.exercise)
     if exercise.is_design:
@@ -122,7 +129,7 @@ def _run_job(job: Job) -> None:
 
 
 def _set_limits(job: Job) -> None:
-    """Limit this process's time, memory and files. When its time is up, it notes where the code was."""
+    """Limit this process's time, memory and file sizes. A timeout dumps a traceback in the job's folder."""
     where = Path(job.folder, "traceback").open("w")  # noqa: SIM115  # stays open until the time is up
     faulthandler.register(signal.SIGXCPU, where, chain=True)
     faulthandler.dump_traceback_later(job.wait_s, exit=True, file=where)

@@ -71,13 +71,14 @@ class PieceChecker:
     text: str = ""
 
     def __post_init__(self) -> None:
+        """Create the guard against endless loops, and read the piece's text, which stays "" if unreadable."""
         limit_s = CHECK_S if self.options.tick_s else math.inf
         self.guard = Guard([self.piece], signal.ITIMER_VIRTUAL, Endless, self.options.tick_s, limit_s=limit_s)
         with contextlib.suppress(OSError):  # loading the piece will say why it can't be read
             self.text = read_text(self.piece)
 
     def verdict(self) -> Verdict:
-        """Load the piece, run its checks, and return their verdict."""
+        """Load the piece, run its checks, and return the verdict. An error at loading is its `problem`."""
         begun, exercise = time.perf_counter(), self.exercise
         call_log.setup.piece, call_log.setup.seed = str(self.piece), self.options.seed
         # A debugger shouldn't see a scenario twice.
@@ -111,7 +112,10 @@ class PieceChecker:
         return self._with_blame(verdict) if verdict.ours else verdict
 
     def _with_blame(self, verdict: Verdict) -> Verdict:
-        """Blame the piece for errors in kvlab's code, if our solution passes those checks with that seed."""
+        """Return the verdict with errors in kvlab's code blamed on the piece, if the piece caused them.
+
+        To find out, run the same checks with the same seed on the reference solution. It must pass.
+        """
         solution = self.exercise.solution_file
         names = [check.name for check in verdict.checks if check.outcome is CheckOutcome.OURS]
         if self.piece == solution:
@@ -126,7 +130,10 @@ class PieceChecker:
         return replace(verdict, checks=tuple(checks))
 
     def check(self, module: ModuleType) -> None:
-        """Run the checks on this piece, which is a loaded module."""
+        """Run the selected checks on the loaded piece `module`, and append the results to `self.checks`.
+
+        Set `self.broken` if the file of the checks can't be loaded, or lacks a selected check.
+        """
         try:
             file = execute(self.exercise.checks_file, self.exercise.checks_file.stem)
         except PieceError as error:
@@ -150,7 +157,10 @@ class PieceChecker:
             self.checks = [first if done.name == first.name else done for done in self.checks]
 
     def _run_and_isolate(self, name: str, check: Callable[[], object], module: ModuleType) -> Check:
-        """Run a check, and excuse a failure that comes from functions it isn't about, except with `only`."""
+        """Run a check and return its result. It passes if only functions that it doesn't test fail it.
+
+        To find out, rerun it with the reference solution for those functions, unless `options.only` is set.
+        """
         about = substitute_solution.functions(self.exercise, getattr(check, "about", ()))
         call_log.setup.known_wrong = not self.options.only and not self.wrong.isdisjoint(about)
         done = self._run_check(name, check, module)
@@ -164,12 +174,15 @@ class PieceChecker:
         self.wrong.update(about)
         return done
 
-    def passes_with_only(self, name: str, theirs: Collection[str]) -> bool:
-        """Return whether a check passes with these functions of the piece, and our solution for the rest."""
-        ours = tuple(one for one in substitute_solution.functions(self.exercise) if one not in theirs)
+    def passes_with_only(self, name: str, kept: Collection[str]) -> bool:
+        """Return whether the check `name` passes with only the functions `kept` of the reader's piece.
+
+        The reference solution replaces the other functions.
+        """
+        ours = tuple(one for one in substitute_solution.functions(self.exercise) if one not in kept)
 
         def check() -> None:
-            hypothesis_setup.run(getattr(self._checks_with(ours), name), self.options.seed)
+            hypothesis_setup.run(getattr(self._reload_checks(ours), name), self.options.seed)
 
         self.guard.begin()
         call_log.setup.ours, call_log.setup.shrink = ours, False
@@ -179,18 +192,21 @@ class PieceChecker:
         finally:
             call_log.setup.ours = ()
 
-    def _checks_with(self, ours: Collection[str]) -> ModuleType:
-        """Load the piece and its checks again, with our solution in place of these functions."""
+    def _reload_checks(self, replaced: Collection[str]) -> ModuleType:
+        """Return a fresh module of the checks, with the reference solution for the functions `replaced`."""
         exercise = self.exercise
         before = {name: sys.modules[name] for name in (exercise.module, exercise.checks_file.stem)}
         try:
-            substitute_solution.put_in_solution(exercise, loader.load_answer(exercise, self.piece), ours)
+            substitute_solution.put_in_solution(exercise, loader.load_answer(exercise, self.piece), replaced)
             return execute(exercise.checks_file, exercise.checks_file.stem)
         finally:
             sys.modules.update(before)
 
     def _run_check(self, name: str, check: Callable[[], object], module: ModuleType) -> Check:
-        """Run one check, and add the likely mistake and the line to edit to its failure."""
+        """Run a check, and return its result. A failure gets its likely cause and the line to edit.
+
+        After too many endless loops in earlier checks, return "not tried" instead.
+        """
         rule, likely = rule_and_likely(inspect.getdoc(check) or "")
         if self.endless >= (ENDLESS_MAX if self.options.run_all else 1):
             return Check(name, rule, CheckOutcome.NOT_TRIED)
@@ -222,19 +238,23 @@ class PieceChecker:
 
     @property
     def _no_mistake_yet(self) -> bool:
+        """Return whether none of the checks so far has found a mistake in the piece."""
         return not any(done.found_mistake for done in self.checks)
 
     def _with_silent_mistake(
         self, check: Callable[[], object], module: ModuleType, failure: Failure
     ) -> Failure:
-        """Add a likely mistake that raises no error: shared data, or a function that is never called."""
-        if (unnoticed := shared(self.text)) and (failure.scenario or self._passes_apart(check)):
+        """Return the failure with a likely cause that raises no error, if the piece `module` has one.
+
+        That is data that objects share, or a function that is never called. This may run the check again.
+        """
+        if (unnoticed := shared(self.text)) and (failure.scenario or self._passes_without_shared_data(check)):
             # The calls of this object alone don't show the mistake, so we leave them out.
             return replace(failure, likely=unnoticed, trail=(), shared=True)
         return replace(failure, likely=uncalled(self.text, module) or failure.likely)
 
     def _without_doubtful_guess(self, name: str, check: Callable[[], object], failure: Failure) -> Failure:
-        """Remove a failure's guess about its cause, unless its symptom is known to have that cause."""
+        """Return the failure of check `name` without its likely cause, unless the symptom is known to fit."""
         # The examples of hypothesis and of the fuzzer change with their versions, so no list can have them.
         if hypothesis_setup.is_property(check) or failure.kind is CallLogKind.OPERATIONS:
             return replace(failure, likely="", symptom="")
@@ -243,16 +263,21 @@ class PieceChecker:
         known = is_first and symptom_matching.is_known(self.exercise, name, failure.symptom)
         return failure if known else replace(failure, likely="")
 
-    def _passes_apart(self, check: Callable[[], object]) -> bool:
-        """Return whether a check passes when the piece's objects are kept from sharing data."""
+    def _passes_without_shared_data(self, check: Callable[[], object]) -> bool:
+        """Run a check again with the piece's objects kept from sharing data. Return whether it passes."""
         call_log.setup.apart = True
         try:
             return self._run_and_judge(check, "")[0] is CheckOutcome.PASSED
         finally:
             call_log.setup.apart = False
 
-    def _run_and_judge(self, check: Callable[[], object], likely: str) -> tuple[CheckOutcome, Failure | None]:
-        """Run a check, and return its outcome, and its failure with what the piece has printed."""
+    def _run_and_judge(
+        self, check: Callable[[], object], likely_cause: str
+    ) -> tuple[CheckOutcome, Failure | None]:
+        """Run a check, and return its outcome and its failure, which is None for a pass.
+
+        The failure has what the piece printed, and may name `likely_cause` as its explanation.
+        """
         printed: deque[str] = deque(maxlen=PRINTED_MAX)
         try:
             with _printing_to(printed) if self.options.restricted else contextlib.nullcontext():
@@ -260,7 +285,7 @@ class PieceChecker:
         except BaseException as error:
             if isinstance(error, KeyboardInterrupt) and not self.options.restricted:
                 raise
-            outcome, failure = self.judge(error, likely)
+            outcome, failure = self.judge(error, likely_cause)
             return outcome, replace(failure, printed=tuple(printed))
         return CheckOutcome.PASSED, None
 
@@ -301,14 +326,17 @@ class PieceChecker:
 
 
 def _with_guess(failure: Failure, guess: str, raised: type[BaseException] | None = None) -> Failure:
-    """Add a likely cause and the symptom to verify it by, unless the failure has a cause already."""
+    """Return the failure with `guess` as its likely cause, and with the symptom to verify that by.
+
+    Leave it as it is if it has a cause, or no symptom. `raised` is the type of the piece's exception, if any.
+    """
     if failure.likely or not guess or not (symptom := symptom_matching.symptom(failure, raised)):
         return failure
     return replace(failure, likely=guess, symptom=symptom)
 
 
 def _blame_piece(check: Check) -> Check:
-    """Turn an error in kvlab's code into a failure of the piece that caused it."""
+    """Return a check's result with its error in kvlab's code turned into a failure of the reader's piece."""
     assert check.failure is not None
     failure = replace(
         check.failure,

@@ -48,6 +48,10 @@ class DesignChecker:
     """Gets each result that a later check can reuse, after the name of its part."""
 
     def __post_init__(self) -> None:
+        """List the parts of the checks to run, and import their code. If restricted, snapshot it.
+
+        A part is a unit of a check that can run alone. The snapshot reveals a design that replaces that code.
+        """
         self.parts = self.exercise.check_parts(self.options.only or None)
         self._groups = [[*group] for _, group in groupby(self.parts, lambda part: part.group)]
         self._done: list[Check] = []  # one for each group
@@ -59,13 +63,20 @@ class DesignChecker:
             self._tamper_check.note()
 
     def run_part(self, part: Part, on_activity: Callable[[Activity], object] = _ignore) -> Check:
-        """Run one part ahead of the verdict. A page does that in each web worker. Raises PieceError."""
+        """Run one part of a check now, return its result, and keep that for a later `verdict`.
+
+        The browser spreads the parts over web workers with this. `on_activity` gets the part's progress.
+        Raises PieceError if the design can't be loaded, or tampers with the checks.
+        """
         with self._restricted():
             result = self._local_executor.results[part.name] = self._local_executor.run(part, on_activity)
         return result
 
     def verdict(self, known: PartResults | None = None) -> Verdict:
-        """Run the parts that are needed, unless their results are `known`, and return the verdict."""
+        """Run the design's checks, and return the verdict. A file that can't load is the verdict's `problem`.
+
+        `known` has earlier results of parts of the checks. Those that are still valid don't run again.
+        """
         begun = time.perf_counter()
         with self._restricted():
             try:
@@ -83,7 +94,10 @@ class DesignChecker:
         return replace(verdict, seconds=round(time.perf_counter() - begun, 3))
 
     def preview(self, results: Mapping[str, Check]) -> Verdict:
-        """Return a verdict without a trace from these results, up to the first failure. Run nothing."""
+        """Return a quick verdict, without a failure's trace, from finished parts of the checks. Run nothing.
+
+        `results` must have each part up to the first failure, by the part's name.
+        """
         counted: dict[Part, Check] = {}
         for part in self.parts:
             counted[part] = results[part.name]
@@ -95,21 +109,21 @@ class DesignChecker:
 
     @contextlib.contextmanager
     def _restricted(self) -> Iterator[None]:
-        """Freeze the file's text for a `with` block, and apply restrictions.py if the options say so."""
+        """In a `with` block, hide new saves of the design. If restricted, also apply restrictions.py."""
         watched = restrictions.around(self.piece) if self.options.restricted else contextlib.nullcontext()
         with pinned(filter(Path.is_file, [self.piece])), watched:
             yield
 
     @cached_property
     def _local_executor(self) -> Executor:
-        """Load the file, and return what runs its parts in this process. Raises PieceError."""
+        """Load the design once, and return the executor that checks it locally. Raises PieceError."""
         restrictions.check_imports(self.exercise, self.piece)
         passing = self.options.checkpoint.passing_text if self.options.checkpoint else ""
         runner = PartRunner(self.exercise, self.piece, self.options.seed, self.options.previous_text, passing)
         return Executor(runner, partial(self._tamper_check.check, self.piece))
 
     def _new_executor(self, known: PartResults | None) -> Executor:
-        """Return the local executor or a pool of workers, with the `known` results that still hold."""
+        """Return the local executor, or a worker pool for several cores. It reuses valid `known` results."""
         executor = self._local_executor
         if self.options.cores > 1 and len(self.parts) > 1:
             from kvlab.course.engine.worker_pool import WorkerPool  # a browser has no processes
@@ -130,7 +144,10 @@ class DesignChecker:
         return self.options.run_all or bool(self.options.only)
 
     def _remaining_parts(self) -> list[Part]:
-        """Return the parts that are still to count, unless one of them fails."""
+        """Return the parts of the checks that the verdict still needs, in order.
+
+        A failure drops the rest of its check and the optional parts, or all parts if the run stops there.
+        """
         failed = {part.check for part, result in self._counted.items() if not result.passed}
         if failed and not self._continues_after_failure:
             return []
@@ -140,7 +157,7 @@ class DesignChecker:
         return [part for part in left if not part.is_optional]
 
     def _run_groups(self, executor: Executor) -> None:
-        """Run the parts in order, and add one combined result for each milestone or check to `_done`."""
+        """Run each milestone or check in order, report its progress, and append its result to `_done`."""
         for group in self._groups:
             on_activity = partial(self._report_status, executor, group)
             while (remaining := self._remaining_parts()) and remaining[0] in group:
@@ -152,7 +169,10 @@ class DesignChecker:
             self.on_status(self._status())
 
     def _record_result(self, executor: Executor, part: Part, result: Check) -> None:
-        """Add a part's result to the verdict. Trace only the first failure, because that takes seconds."""
+        """Count the result of one part of a check for the verdict, and pass a reusable one to `on_result`.
+
+        Only the first failure gets a trace of its events, because that takes seconds.
+        """
         is_first = all(one.passed for one in self._counted.values())
         self._counted[part] = result
         # A reused failure has its trace, but a new comment may have moved its lines.
@@ -167,7 +187,7 @@ class DesignChecker:
             self.on_result(part.name, result)
 
     def _status(self) -> CheckStatus:
-        """Return the outcomes so far and their total, without the details of the running check."""
+        """Return the outcomes of the finished milestones or checks, and how many there are in all."""
         required = [group[0] for group in self._groups if not group[0].is_optional]
         return CheckStatus(
             outcomes=tuple(result.outcome for result in self._done if result.name),
@@ -176,7 +196,7 @@ class DesignChecker:
         )
 
     def _report_status(self, executor: Executor, group: Sequence[Part]) -> None:
-        """Send `on_status` the progress of the running milestone or check, which has these parts."""
+        """Send `on_status` the progress of the running milestone or check, whose parts are `group`."""
         activities = [_activity_of(executor, part) for part in group]
         before = [result.hotspot for part, result in self._counted.items() if part not in group]
         seconds = max(activity.seconds for activity in activities)
@@ -191,9 +211,9 @@ class DesignChecker:
         )
         self.on_status(status)
 
-    def _verdict_of(self, done: Sequence[Check]) -> Verdict:
-        """Return the verdict for the results of the first milestones or checks. The rest are "not tried"."""
-        results = (*done, *(_not_tried_result(group[0]) for group in self._groups[len(done) :]))
+    def _verdict_of(self, finished: Sequence[Check]) -> Verdict:
+        """Build the verdict from the `finished` milestones or checks, in order. The rest are "not tried"."""
+        results = (*finished, *(_not_tried_result(group[0]) for group in self._groups[len(finished) :]))
         verdict = replace(
             self.exercise.empty_verdict(self.piece, self.options.seed),
             idea=self.exercise.idea,
@@ -208,11 +228,12 @@ class DesignChecker:
 
 
 def _not_tried_result(part: Part) -> Check:
+    """Return the result "not tried" for the check or milestone that this part belongs to."""
     return Check(part.check, part.rule, CheckOutcome.NOT_TRIED, milestone=part.milestone)
 
 
 def _activity_of(executor: Executor, part: Part) -> Activity:
-    """Return how far a part has run, whether it's finished, running or waiting."""
+    """Return the progress of one part of a check: its finished runs, and its slowest code so far."""
     if (result := executor.results.get(part.name)) is not None:
         return Activity(part.runs, result.hotspot)
     return executor.activities.get(part.name, Activity())

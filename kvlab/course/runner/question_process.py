@@ -22,7 +22,11 @@ def search_in_a_process(
     memory_mb: int = MEMORY_MB,
     process: GraderProcess | None = None,
 ) -> FileQuestions:
-    """Make exam questions from the reader's code. If that process hangs or dies, return the reason."""
+    """Make exam questions about the reader's code `text`, in a new grader's process or the unused `process`.
+
+    `wanted` says which questions. `limit_s` is CPU time, by default the exercise's limit. If the process
+    hangs or dies, the result has no questions, and its `problem` says why.
+    """
     limit_s = limit_s or exercise.limit_s
     try:
         with tempfile.TemporaryDirectory(prefix="kvlab-piece-") as folder:

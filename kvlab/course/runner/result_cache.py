@@ -43,7 +43,10 @@ class ResultCache:
     """The results of one file, for one seed, kvlab and Python."""
 
     def __init__(self, exercise: Exercise, piece: Path, options: CheckOptions) -> None:
-        """Read the file and, if the options allow reuse, its entry. Raises OSError for the file."""
+        """Read the design's file and, if the options allow reuse, its cached results.
+
+        Raises OSError if the design can't be read. A missing or damaged cache counts as empty.
+        """
         self._exercise, self._options, self._text = exercise, options, read_text(piece)
         key = _kvlab_files(), sys.version, repr(exercise), str(piece), options.seed, options.previous_text
         name = hashlib.sha256(ascii(key).encode()).hexdigest()[:24]
@@ -55,26 +58,33 @@ class ResultCache:
 
     @property
     def parts(self) -> PartResults:
-        """Return the stored results, maybe of an earlier text. The grader decides which are still valid."""
+        """Return the cached result of each part of a check. They may be for an older text of the file.
+
+        The grader decides which are still valid.
+        """
         return self._entry.parts
 
     @property
-    def _keeps_verdict(self) -> bool:
-        """Return whether the options are the usual ones. An entry has the whole verdict only for those."""
+    def _caches_verdict(self) -> bool:
+        """Return whether the options ask for the one cached verdict: all checks up to the first failure."""
         return self._options.run_optional and not (self._options.run_all or self._options.only)
 
     def verdict(self) -> Verdict | None:
-        """Return the stored verdict of exactly this text, or None."""
+        """Return the cached verdict, or None if there is none for the current text and these options."""
         verdict, options = self._entry.verdict, self._options
-        if verdict is None or not self._keeps_verdict or self.parts.text != self._text:
+        if verdict is None or not self._caches_verdict or self.parts.text != self._text:
             return None
         return self._exercise.with_checkpoint(verdict, options.checkpoint, self._text, options.previous_text)
 
     def store(self, results: Mapping[str, Check], verdict: Verdict) -> None:
-        """Add these results of parts to the file's entry, and the verdict if it's certain."""
+        """Save the results of a run to the cache on disk, and delete the oldest files beyond FILES_MAX.
+
+        `results` has the result of each part of a check, by its name. The verdict is saved only if it's
+        a valid grade of all checks up to the first failure. Results for another text are ignored.
+        """
         if {result.digest for result in results.values()} != {digest(self._text)}:
             return  # nothing has run, or the grader has read a later save
-        is_final = self._keeps_verdict and verdict.is_grade and verdict.problem is None
+        is_final = self._caches_verdict and verdict.is_grade and verdict.problem is None
         if not is_final and results.keys() <= still_valid(self.parts, self._text).keys():
             return  # the entry of the text before has at least as much
         entry = self._entry if self.parts.text == self._text else _Entry(PartResults(self._text, {}))

@@ -63,6 +63,10 @@ class FileWatcher:
         seed: int = 1,
         only: Sequence[str] = (),
     ) -> None:
+        """Watch the file `piece` for saves. `only` names the checks to run, and is empty for all.
+
+        Progress is saved only with a workspace, and only if all checks run.
+        """
         self.workspace, self.exercise, self.piece = workspace, exercise, piece
         self._seed, self._only = seed, only
         self._progress_workspace = None if only else workspace  # a part of the checks is no progress
@@ -77,6 +81,7 @@ class FileWatcher:
         return self
 
     def __exit__(self, *_: object) -> None:
+        """Kill the watcher's grader processes."""
         self.close()
 
     def saved(self) -> bool:
@@ -86,11 +91,12 @@ class FileWatcher:
     def check(
         self, *, whole: bool = False, report: Report = ignore, caching: Caching = Caching.REUSE
     ) -> Verdict | None:
-        """Check the file, and wait for the verdict. `whole`: explain every failure well, not only the first.
-        `report` gets the status of a design's checks. They take long, so new code ends them.
+        """Check the file in a grader's process, save the reader's progress, and return the verdict.
 
-        None: it's missing, it was saved again in the meantime, or the watcher was closed. Raises KvlabError
-        if the grader has a bug, and OSError if the progress can't be saved.
+        `whole`: go on after the first failure, and explain each one well. `report` gets the status of a
+        design's checks. They take long, so new code ends them.
+        Return None if the file is missing, it was saved again in the meantime, or the watcher was closed.
+        Raises KvlabError if the grader has a bug, and OSError if the progress can't be saved.
         """
         state = self.checked_state = self._saves.take()
         with self._lock:
@@ -126,25 +132,33 @@ class FileWatcher:
         return verdict
 
     def _file_version(self) -> str:
-        """Return the digests of the reader's file, or "" outside a workspace."""
+        """Return the digests of the reader's file, or "" if it's missing or there is no workspace."""
         return self.workspace.version(self.exercise) if self.workspace else ""
 
     def _save_progress(self, verdict: Verdict, version: str) -> None:
+        """Save pass or fail, and any new checkpoint, for the file with the digests `version`.
+
+        Do nothing without a workspace, if only some checks ran, or if the verdict is no valid grade.
+        """
         if self._progress_workspace and verdict.is_grade:
             self._progress_workspace.note_checked(self.exercise, version, verdict.passed)
             checkpoints.save(self._progress_workspace, self.exercise, verdict)
 
-    def _is_still_useful(self, status: CheckStatus, text: str) -> bool:
-        """Return whether a search on `text` may go on after a save, because only the layout changed."""
+    def _is_still_useful(self, status: CheckStatus, checked_text: str) -> bool:
+        """Return whether the running check of `checked_text` may go on, although the file was saved again.
+
+        It may in a long search, if only the layout changed. Then the new save becomes `checked_state`.
+        """
         if not _is_searching(status):  # a single run or a trace may have to be repeated anyway
             return False
         state = file_state(self.piece)
         with contextlib.suppress(OSError):
-            if state != self.checked_state and differs_only_in_layout(text, read_text(self.piece)):
+            if state != self.checked_state and differs_only_in_layout(checked_text, read_text(self.piece)):
                 self.checked_state = state
         return state == self.checked_state
 
     def _start_next_grader(self) -> None:
+        """Release the last grader's process, and start the next one unless the watcher is closed."""
         with self._lock, contextlib.suppress(OSError):  # `check` tries again, and then says what's wrong
             if self._busy is not None:
                 self._busy.close()
@@ -152,7 +166,7 @@ class FileWatcher:
             self._ready = None if self.is_closed else GraderProcess(ahead_of=self.exercise)
 
     def close(self) -> None:
-        """End the grader that waits, and a check that is running."""
+        """Kill the idle grader's process and any running check. Later checks return None."""
         with self._lock:
             self.is_closed = True
             if self._busy is not None:
@@ -167,13 +181,17 @@ class PieceWatcher(FileWatcher):
     workspace: Workspace
 
     def __init__(self, workspace: Workspace, exercise: Exercise) -> None:
+        """Watch the reader's file of this exercise. Try to create the exercise's folder if it's missing."""
         with contextlib.suppress(OSError):  # then the file is missing, and the caller says that
             workspace.add(exercise)
         super().__init__(workspace, exercise, workspace.chapter_folder(exercise) / exercise.piece)
 
 
 def _is_searching(status: CheckStatus) -> bool:
-    """Return whether the grader is in a long search, whose result survives a change of line numbers."""
+    """Return whether the grader is in a long search for a failure, or is shrinking a random one.
+
+    The result of either stays valid if the file's line numbers change.
+    """
     if status.verdict is None or (first := status.verdict.first) is None:
         return status.runs > 1
     found = first.failure and first.failure.counterexample
