@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from xml.etree import ElementTree
 
@@ -20,6 +21,9 @@ JSON_KEYS = (
     "idea", "accident", "points", "measured", "like_starter", "milestones", "hotspot",
 )  # fmt: skip
 """The keys of `kvlab check --json`. Each kind of exercise has all of them."""
+
+_FORBIDDEN_IN_XML = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]")
+"""The characters outside `Char` in section 2.2 of XML 1.0."""
 
 
 def as_json(verdict: Verdict) -> str:
@@ -87,7 +91,7 @@ def junit(verdicts: Sequence[Verdict]) -> str:
 
 def _xml_safe(text: str) -> str:
     """Replace characters that XML can't contain, even escaped."""
-    return "".join(char if char in "\t\n\r" or ord(char) >= 32 else "?" for char in text)
+    return _FORBIDDEN_IN_XML.sub("?", text)
 
 
 def gradescope(

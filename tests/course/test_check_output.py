@@ -511,6 +511,14 @@ def test_junit_has_a_case_per_check_and_accepts_any_characters() -> None:
     assert "expected  2" in (failure.text or "")
 
 
+@pytest.mark.parametrize("code", [0x1F, 0xD800, 0xDFFF, 0xFFFE, 0xFFFF], ids=hex)
+def test_junit_replaces_only_the_characters_that_xml_forbids(code: int) -> None:
+    allowed = "\ud7ff\ue000\ufffd\U00010000\U0010ffff"
+    check = Check("check_a", chr(code) + allowed, CheckOutcome.FAILED, failure=Failure(got=chr(code)))
+    report = ET.fromstring(verdict_json.junit([msgspec.structs.replace(VERDICT, checks=(check,))]))
+    assert [failure.get("message") for failure in report.iter("failure")] == [f"?{allowed}"]
+
+
 def test_gradescope_has_a_point_per_check() -> None:
     found = json.loads(verdict_json.gradescope([VERDICT]))
     assert [test["score"] for test in found["tests"]] == [1, 0, 0]
