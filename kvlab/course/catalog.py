@@ -41,7 +41,7 @@ def our_projects() -> dict[str, Project]:
 
 
 def our_cases() -> dict[str, Case]:
-    """Return the cases that come with the book, by name, in the order of their chapters."""
+    """Return the debugging exercises that come with the book, by name, in the order of their chapters."""
     return {name: case for name in CASES if isinstance(case := _our_project(name), Case)}
 
 
@@ -57,14 +57,14 @@ def exercises() -> dict[Key, Exercise]:
 
 
 def find_exercise(typed: Key) -> Exercise:
-    """Return the exercise with this number or name, or the project in this file. Raises UserError."""
+    """Return the exercise for a chapter's number, a name, or a project's TOML path. Raises UserError."""
     if isinstance(typed, int) or typed.removeprefix("-").isdecimal():
         return chapter(int(typed))
     return find_design_exercise(typed)
 
 
 def find_design_exercise(typed: str) -> DesignExercise:
-    """Return the step, project or case with this name, or the project in this file. Raises UserError."""
+    """Return the mydb step, project or case for a name, or for a TOML file's path. Raises UserError."""
     if typed.endswith(PROJECT_ENDING):
         path = Path(typed).expanduser().resolve()
         if not re.fullmatch(r"[^\W\d][\w-]*", path.stem):
@@ -83,21 +83,27 @@ def find_design_exercise(typed: str) -> DesignExercise:
 
 
 def find_chapter(typed: Key, wanted: str) -> Chapter:
-    """Return the chapter with this key. For another exercise, raise UserError: it lacks what is `wanted`."""
+    """Return the chapter with this key. Raises UserError if it's unknown, or another kind of exercise.
+
+    `wanted` is what the caller needs a chapter for, such as "questions". The error says that it's missing.
+    """
     if isinstance(exercise := find_exercise(typed), Chapter):
         return exercise
     raise missing_feature_error(exercise, wanted)
 
 
 def missing_feature_error(exercise: Exercise, feature: str) -> UserError:
-    """Return the error that an exercise lacks this key of INSTEAD, with advice on what to do instead."""
+    """Return the error that an exercise has no `feature`, with advice on what to do instead.
+
+    `feature` is a key of INSTEAD, such as "solution".
+    """
     helps, file = "hint" if exercise.hints else "check", f"{exercise.place}/{exercise.piece}"
     advice = INSTEAD[feature].format(key=exercise.key, file=file, helps=helps)
     return UserError(f"{exercise.label} has no {feature}. {advice}")
 
 
 def label(key: Key) -> str:
-    """Return the `label` of the exercise with this key. A teacher's file needn't be there for that."""
+    """Return an exercise's name in a sentence, such as "chapter 3". It reads no teacher's file."""
     if isinstance(key, int):
         return f"chapter {key}"
     return find_exercise(key).label if key in our_keys() else f"project {short_label(key)}"

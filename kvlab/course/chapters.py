@@ -62,7 +62,10 @@ def chapters() -> dict[int, Chapter]:
 
 @lru_cache(maxsize=64)
 def read_toml(path: Path, kind: Any) -> Any:
-    """Read a file of a chapter as a value of this type. Raises KvlabError: a mistake there is ours."""
+    """Decode one of kvlab's own TOML files as the type `kind`, and cache the result.
+
+    Raises KvlabError if it's invalid: that is kvlab's bug, and not the user's mistake.
+    """
     try:
         return msgspec.toml.decode(path.read_bytes(), type=kind)
     except msgspec.MsgspecError as error:
@@ -70,7 +73,7 @@ def read_toml(path: Path, kind: Any) -> Any:
 
 
 def chapter(number: int) -> Chapter:
-    """Return the chapter with this number. Raises UserError, which lists the numbers."""
+    """Return the chapter with this number. If there is none, raise UserError with the valid numbers."""
     known = chapters()
     if number not in known:
         raise UserError(

@@ -40,7 +40,7 @@ class DesignExercise(CheckSuite, Exercise, frozen=True, kw_only=True):
 
     @property
     def name(self) -> str:
-        """Return the name of its file without `.toml`."""
+        """Return the name of the TOML file that declares it, without `.toml`."""
         return self.path.stem
 
     @property
@@ -76,11 +76,14 @@ class DesignExercise(CheckSuite, Exercise, frozen=True, kw_only=True):
         return "\n\n".join(filter(None, paragraphs)) + "\n"
 
     def task_sections(self, play: str, repair: str) -> list[str]:
-        """Return the paragraphs between the letter and the fine print. `task_markdown` has the arguments."""
+        """Return the Markdown paragraphs between the task's opening letter and its fine print.
+
+        Unless they are "", `play` and `repair` replace the instructions to play a level and to repair a bug.
+        """
         return []
 
     def cap_paragraph(self) -> str:
-        """Return the Markdown that lists the main checks and their effect on the points. "": it has none."""
+        """Return Markdown that says how a failed main check caps the points, or "" without main checks."""
         rules = [f"* {check.rule}" for check in self.checks if check.main]
         if not rules:
             return ""
@@ -91,14 +94,24 @@ class DesignExercise(CheckSuite, Exercise, frozen=True, kw_only=True):
         return "\n".join([heading, "", *rules])
 
     def with_results(self, verdict: Verdict, results: Sequence[Check], only: Collection[str]) -> Verdict:
-        """Return the verdict with its checks, from one result for each milestone, or else for each check."""
+        """Return the verdict with its `checks` filled in from `results`.
+
+        `results` has one result for each milestone, or for each check if there are no milestones.
+        `only` names the checks that were asked for. Empty means all.
+        """
         return replace(verdict, checks=tuple(results))
 
     def measure(self, piece: Path, seed: int) -> dict[str, float]:
-        """Run the design, and return figures that compare it with others. Empty: there are none."""
+        """Run the design at `piece`, and return its figures by name, such as messages for a write.
+
+        Empty if the exercise measures nothing.
+        """
         return {}
 
 
 def describe_cap(points: int) -> str:
-    """Say what a file gets if a main check fails. A student's kvlab can't know what their teacher chose."""
+    """Return the phrase "at most N of `points` points, unless ..." for a file that fails a main check.
+
+    It has an "unless", because a student's kvlab can't know whether their teacher caps the points.
+    """
     return f"at most {cap_of(points)} of {points} points, {UNLESS_TURNED_OFF}"

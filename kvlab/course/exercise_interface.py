@@ -84,7 +84,7 @@ class Exercise:
 
     @property
     def found_by(self) -> Key:
-        """Return the argument with which `find_exercise` finds this exercise, from any process and folder."""
+        """Return what to pass to `find_exercise` to get this exercise, from any process and folder."""
         return self.key
 
     @property
@@ -104,7 +104,7 @@ class Exercise:
 
     @property
     def tests(self) -> str:
-        """Return the name of the file in a workspace that has the checks as tests of pytest."""
+        """Return the name of the workspace file that runs its checks under pytest, such as test_ring.py."""
         return f"test_{self.piece}"
 
     @property
@@ -114,7 +114,7 @@ class Exercise:
 
     @abstractmethod
     def given_files(self) -> dict[str, str]:
-        """Return the text of each file for its folder in a workspace, by name, except that of `tests`."""
+        """Return the text of each file for its folder in a workspace, by name, except the pytest file."""
 
     @property
     @abstractmethod
@@ -149,10 +149,10 @@ class Exercise:
     @property
     @abstractmethod
     def hints(self) -> Sequence[ExerciseHint]:
-        """Return all its tips, in the order in which the reader gets them."""
+        """Return all its hints, in the order in which the reader gets them."""
 
     def empty_verdict(self, piece: str | Path, seed: int, problem: Failure | None = None) -> Verdict:
-        """Return the verdict of a file on which no check has run."""
+        """Return a verdict without results for the file at `piece`. `problem` says why no check ran."""
         return self.verdict_type(self.key, self.title, str(piece), seed, (), problem, points=self.points)
 
     # -- capabilities ----------------------------------------------------------------------------
@@ -185,22 +185,25 @@ class Exercise:
 
     @property
     def previous(self) -> Exercise | None:
-        """Return the step before: the exercise whose file this one continues."""
+        """Return the exercise whose file this one continues, or None if it begins a new file."""
         return None
 
     @property
     def solution_file(self) -> Path | None:
-        """Return our solution, or None if many designs are right and kvlab comes with none."""
+        """Return the reference solution's file, or None if many designs are right and kvlab has none."""
         return None
 
     @property
     def build_chapter(self) -> int | None:
-        """Return the number of the chapter whose Build step this exercise is."""
+        """Return the number of the chapter that has this as its main coding exercise ("Build").
+
+        None for a project, a debugging case or an optional step of mydb.
+        """
         return None
 
     @property
     def level_files(self) -> Sequence[Path]:
-        """Return the files of its levels in the game, the easier one first."""
+        """Return the TOML files of its levels in kvlab's game, the easier one first."""
         return ()
 
     @property
@@ -220,12 +223,15 @@ class Exercise:
 
     @property
     def copies(self) -> Mapping[str, Path]:
-        """Return the teacher's files that another machine needs to check it, by their paths there."""
+        """Return the files that another machine needs to check a teacher's exercise, by destination path.
+
+        Empty for an exercise that comes with kvlab.
+        """
         return {}
 
     @property
     def example_test(self) -> Path | None:
-        """Return a test for the reader to copy, which stands at the top of the file `tests`."""
+        """Return the file with a sample test for the top of the reader's pytest file, or None."""
         return None
 
     @property
@@ -234,15 +240,16 @@ class Exercise:
         return frozenset()
 
     def task_markdown(self, *, play: str = "", repair: str = "") -> str:
-        """Return the whole task as letter.md has it, or "" if a lesson states the task.
+        """Return the task's whole text, as in letter.md, or "" if a lesson states the task.
 
-        `play` and `repair` replace the terminal's instructions for these two steps of a case.
+        In a debugging case, `play` and `repair` replace the sentences that say which command to type
+        to play its level and to repair its bug.
         """
         return ""
 
     @property
     def required_milestones(self) -> list[Milestone]:
-        """Return the milestones without the optional one."""
+        """Return the milestones that count for points: all but the optional one."""
         return [milestone for milestone in self.milestones if milestone.check]
 
     def milestone(self, name: str) -> Milestone:
@@ -250,7 +257,7 @@ class Exercise:
         return next(milestone for milestone in self.milestones if milestone.name == name)
 
     def milestone_hints(self, name: str) -> list[ExerciseHint]:
-        """Return the tips of the milestone with this name, the smallest first."""
+        """Return the hints of the milestone with this name, the least revealing first."""
         first, *more = self.milestone(name).tips
         nudge = ExerciseHint("A nudge", first.strip())
         return [nudge, *(ExerciseHint("How to do it", tip.strip()) for tip in more)]
@@ -258,5 +265,10 @@ class Exercise:
     def with_checkpoint(
         self, verdict: Verdict, before: Checkpoint | None, text: str, previous_text: str
     ) -> Verdict:
-        """Return the verdict of this `text` with the checkpoint to keep next, if it has milestones."""
+        """Return the verdict with a checkpoint: the file as it was when it last reached a new milestone.
+
+        `before` is the saved checkpoint. With None, the verdict gets none. `text` is the checked code, and
+        `previous_text` is the code that the file began as ("": the starter).
+        An exercise without milestones returns the verdict unchanged.
+        """
         return verdict

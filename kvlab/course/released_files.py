@@ -60,7 +60,7 @@ def released(exercise: Exercise) -> Released:
 
 
 def given_files(exercise: Exercise) -> Iterator[tuple[str, str]]:
-    """Yield each file that goes into a workspace, by name, with its text."""
+    """Yield the name and text of each file for the exercise's workspace folder, with its pytest file."""
     for name, text in exercise.given_files().items():
         yield name, standalone(text) if name in ("lesson.md", "further.md") else text
     yield exercise.tests, tests_text(exercise)
@@ -83,7 +83,7 @@ def tests_text(exercise: Exercise) -> str:
 
 
 def _head_with_example(exercise: Exercise, example_test: Path) -> str:
-    """Return the top of a test file: a test with `kvlab.Cluster` for the reader to begin from."""
+    """Return the top of the reader's pytest file: a docstring, and the sample test in `example_test`."""
     code = read_text(example_test)
     return (
         f'"""Tests of your {exercise.piece}. Type `pytest` in this folder.\n\n'
@@ -95,13 +95,13 @@ def _head_with_example(exercise: Exercise, example_test: Path) -> str:
 
 
 def standalone(lesson: str) -> str:
-    """Make a lesson complete without the site: include its code, and turn links to docs/ into plain words."""
+    """Return a lesson's Markdown for use without the site: with code included, and no links to docs/."""
     lesson = CASE_LINK.sub(rf"(../../\1/{LETTER})", lesson)
     return with_includes(DOCS_LINK.sub(r"\1", DOCS_ADDRESS.sub("", lesson)))
 
 
 def with_includes(lesson: str) -> str:
-    """Replace each include line of a lesson by the code that it names."""
+    """Return a lesson's Markdown with each `--8<--` include line replaced by the code that it names."""
 
     def included_code(include: re.Match[str]) -> str:
         folder, path, first, last = include.groups()
@@ -115,7 +115,7 @@ def with_includes(lesson: str) -> str:
 
 
 def is_given(exercise: Exercise, name: str, text: str) -> bool:
-    """Return whether this file is still as kvlab wrote it, in this version or a released one."""
+    """Return whether `text` is the exercise's file `name` as kvlab wrote it, in this or a past release."""
     if name == exercise.piece:
         today: str | None = exercise.starter_text
     else:
@@ -124,26 +124,26 @@ def is_given(exercise: Exercise, name: str, text: str) -> bool:
 
 
 def is_starter(exercise: Exercise, text: str) -> bool:
-    """Return whether this piece has the code of a starter, in any layout and with any comments."""
+    """Return whether `text` is the exercise's starter, of any release, apart from layout and comments."""
     if is_given(exercise, exercise.piece, text) or same_code(text, exercise.starter_text):
         return True
     return has_released_content(exercise, exercise.piece, text)
 
 
 def has_released_content(exercise: Exercise, name: str, text: str) -> bool:
-    """Return whether a released version gave this file, maybe in another layout or with other comments."""
+    """Return whether `text` is the file `name` of a past release, apart from layout and comments."""
     return content_digest(name, text) in released(exercise).contents.get(name, ())
 
 
 def is_older(exercise: Exercise, text: str) -> bool:
-    """Return whether a file still has docstrings of an earlier version's starter, so it began as that."""
+    """Return whether the reader's `text` began as an older starter: it has a docstring only that had."""
     found = docstring_digests(text) & set(released(exercise).texts)
     return not found <= {digest(""), *docstring_digests(exercise.starter_text)}
 
 
 @lru_cache(maxsize=64)
 def docstring_digests(text: str) -> frozenset[str]:
-    """Return the digest of each docstring in this Python file."""
+    """Return the digest of each docstring in this Python code, or none if it can't be parsed."""
     try:
         nodes = ast.walk(ast.parse(text))
     except (SyntaxError, ValueError):

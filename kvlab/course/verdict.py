@@ -84,7 +84,7 @@ class Failure(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def place(self) -> str:
-        """Return the reader's file and, if it's known, the line."""
+        """Return where the failure is, such as "ring.py, line 7", or only the file if no line is known."""
         return f"{self.file}, line {self.line}" if self.line else self.file
 
 
@@ -189,7 +189,7 @@ class Checkpoint(msgspec.Struct, frozen=True):
 
     @property
     def passing_text(self) -> str:
-        """Return the text to compare with, or "" if it may already have the current mistake."""
+        """Return the saved code, to compare a failing file with. "" if it may have that mistake too."""
         return "" if self.has_later_work else self.text
 
     @classmethod
@@ -202,7 +202,7 @@ class Checkpoint(msgspec.Struct, frozen=True):
 
 
 def cap_of(points: int) -> int:
-    """Return the most that a file gets if a main check fails: less than half, such as 3 of 8 points."""
+    """Return the top score, out of `points`, if a main check fails: less than half, such as 3 of 8."""
     return (points - 1) // 2
 
 
@@ -220,17 +220,17 @@ class MilestoneProgress(msgspec.Struct, frozen=True):
 
     @property
     def current(self) -> MilestoneResult | None:
-        """Return the first milestone that doesn't pass. A later one may pass only by accident."""
+        """Return the first milestone that doesn't pass, or None. A later one may pass only by accident."""
         return next((milestone for milestone in self.milestones if not milestone.passed), None)
 
     @property
     def reached(self) -> int:
-        """Return how many milestones come before the current one."""
+        """Return how many milestones pass before the first one that doesn't."""
         return self.milestones.index(self.current) if self.current else len(self.milestones)
 
     @property
     def has_regressed(self) -> bool:
-        """Return whether the current milestone had passed before."""
+        """Return whether the first milestone that doesn't pass has passed in an earlier run."""
         return bool(self.current and self.checkpoint and self.current.name in self.checkpoint.passed)
 
 
@@ -268,7 +268,7 @@ class BaseVerdict(msgspec.Struct, frozen=True, tag=True):
 
     @property
     def hotspot(self) -> Hotspot | None:
-        """Return the function that has made the checks slow, if one has."""
+        """Return the reader's function that has made the checks slow, or None."""
         return None
 
     @property
@@ -278,12 +278,12 @@ class BaseVerdict(msgspec.Struct, frozen=True, tag=True):
 
     @property
     def like_starter(self) -> bool:
-        """Return whether the starter also passes each check that this file passes. That earns no point."""
+        """Return whether the file passes no check that the starter fails. Then it gets 0 points."""
         return False
 
     @property
     def progress(self) -> MilestoneProgress:
-        """Return where the file is in the milestones."""
+        """Return which milestones the file passes. Empty if the exercise has none."""
         return MilestoneProgress()
 
     @property
@@ -300,7 +300,10 @@ class BaseVerdict(msgspec.Struct, frozen=True, tag=True):
 
     @property
     def score(self) -> int:
-        """Return the points: one for each check that passes, but less than half without the main idea."""
+        """Return the points: one for each check that passes, or 0 if the starter passes those too.
+
+        If a main check fails, it's less than half of all points, unless the teacher has turned that off.
+        """
         if self.like_starter:
             return 0
         if self.missed_idea and self.has_cap is not False:
@@ -309,7 +312,7 @@ class BaseVerdict(msgspec.Struct, frozen=True, tag=True):
 
     @property
     def missed_idea(self) -> list[Check]:
-        """Return the checks of the main idea that don't pass."""
+        """Return the main checks that don't pass. Those test the exercise's central idea."""
         return [check for check in self.checks if check.name in self.idea and not check.passed]
 
     @property
@@ -319,12 +322,12 @@ class BaseVerdict(msgspec.Struct, frozen=True, tag=True):
 
     @property
     def is_grade(self) -> bool:
-        """Return whether the verdict depends on the file alone. Only then may it be saved, or count."""
+        """Return whether no kvlab bug or machine trouble affected it. Only then may it count or be saved."""
         return not self.accident and not self.ours
 
     @property
     def ours(self) -> str:
-        """Describe the bug of kvlab that the checks ran into, or return "". With one, there is no grade."""
+        """Return a description of the kvlab bug that the checks ran into, or "". A bug means no grade."""
         bugs = [check.failure for check in self.checks if check.outcome is CheckOutcome.OURS]
         return self.broken or next((f"{bug.why}: {bug.got}" for bug in bugs if bug is not None), "")
 
@@ -338,7 +341,7 @@ class BaseVerdict(msgspec.Struct, frozen=True, tag=True):
 
     @property
     def first(self) -> Check | None:
-        """Return the first of the `failures`, or None."""
+        """Return the failed check to show the reader first, or None if none has failed."""
         return next(iter(self.failures), None)
 
 
@@ -381,7 +384,7 @@ Verdict: TypeAlias = PieceVerdict | ProjectVerdict | CaseVerdict | MydbVerdict
 
 
 def decode_verdict(stored: bytes) -> Verdict:
-    """Return the verdict of any kind that `msgspec.json.encode` has written. Raises msgspec.MsgspecError."""
+    """Decode a verdict of any kind from `msgspec.json.encode`'s output. Raises msgspec.MsgspecError."""
     verdict: Verdict = msgspec.json.decode(stored, type=Verdict)
     return verdict
 
@@ -412,7 +415,7 @@ class CheckStatus(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def has_passed_its_own(self) -> bool:
-        """Return whether the step's new milestones have all passed, and nothing has failed so far."""
+        """Return whether all milestones that this exercise adds have passed, and nothing has failed yet."""
         return 0 < self.own <= self.passed == len(self.outcomes)
 
 

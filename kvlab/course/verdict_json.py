@@ -42,6 +42,7 @@ def as_json(verdict: Verdict) -> str:
 
 
 def _failure_text(verdict: Verdict, check: Check) -> str:
+    """Return the report of one failed check of this verdict, or only its outcome if it has no details."""
     if check.failure is None:
         return str(check.outcome)
     again = f"kvlab check {verdict.chapter}" if verdict.seed == 1 else ""
@@ -50,7 +51,7 @@ def _failure_text(verdict: Verdict, check: Check) -> str:
 
 
 def problem(verdict: Verdict) -> str:
-    """Say why no check could run, or return ""."""
+    """Return why the checks couldn't run or finish, or "" if they could."""
     if verdict.broken:
         return f"the check has a bug: {verdict.broken}"
     if verdict.accident:
@@ -90,7 +91,7 @@ def junit(verdicts: Sequence[Verdict]) -> str:
 
 
 def _xml_safe(text: str) -> str:
-    """Replace characters that XML can't contain, even escaped."""
+    """Replace each character that XML can't contain, even escaped, by "?"."""
     return _FORBIDDEN_IN_XML.sub("?", text)
 
 
@@ -100,11 +101,12 @@ def gradescope(
     why: str = "",
     most: Mapping[Key, int] = {},
 ) -> str:
-    """Format verdicts as Gradescope's results.json: one point per check, and fewer without the main idea.
+    """Format verdicts as Gradescope's results.json: one point per check, and fewer if a main check fails.
 
-    `by_hand` has the points that a person gave, by chapter. They count instead, and `why` tells the student.
-    `most` has the highest points of the chapters that count, even without a verdict.
-    Raises KvlabError if a verdict isn't a grade. With zero points for it, Gradescope would show a grade.
+    `by_hand` has the points that a teacher gave, by exercise. They replace the checks' points.
+    `why` is a message to the student about that.
+    `most` has the top score of each graded exercise, so that one without a verdict shows as missing.
+    Raises KvlabError if the grader failed. With zero points for that, Gradescope would show a grade.
     """
     tests: list[dict[str, object]] = []
     for verdict in verdicts:
@@ -145,7 +147,10 @@ def gradescope(
 
 
 def _gradescope_tests(verdict: Verdict) -> Iterator[dict[str, object]]:
-    """Yield a test for each check. If more pass than there are points, the first ones get them."""
+    """Yield a Gradescope test for each check, after one for a problem that stopped the checks, if any.
+
+    If the score is capped, the first checks that pass get the points.
+    """
     if stuck := problem(verdict):
         yield {
             "name": f"{verdict.chapter}: the file",

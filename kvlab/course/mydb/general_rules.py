@@ -18,7 +18,10 @@ _WITH_A_CHOICE = 2
 
 
 def general_rule(violation: v.Violation, chapter: int, *, has_siblings: bool) -> str:
-    """Return the sentence of the rule that this violation breaks in this chapter, or "" if it has none."""
+    """Return the sentence of the rule that this violation breaks in this chapter, or "" if it has none.
+
+    `has_siblings` says that a read must return all concurrent writes, and not only the last one.
+    """
     if isinstance(violation, v.WrongRead) and has_siblings:
         return "A read finds each write that no later writer had seen, and no other."
     if isinstance(violation, v.WrongRead) and chapter == _WITH_A_CHOICE:

@@ -21,7 +21,7 @@ def required(verdict: Verdict) -> list[MilestoneResult]:
 
 
 def current_milestone(verdict: Verdict) -> Milestone | None:
-    """Return the first milestone that doesn't pass, which may be the optional one. None if it didn't run."""
+    """Return the first milestone that doesn't pass, even if optional. None if all pass, or it didn't run."""
     current = verdict.progress.current
     if current is None or current.outcome is CheckOutcome.NOT_TRIED:
         return None
@@ -29,7 +29,7 @@ def current_milestone(verdict: Verdict) -> Milestone | None:
 
 
 def shows_task(verdict: Verdict) -> bool:
-    """Return whether to show the current milestone's task in place of a report of its failure."""
+    """Return whether to show the first failing milestone's task instead of its failure: it isn't begun."""
     current = verdict.progress.current
     if current is None or not current.check or current.outcome is CheckOutcome.OURS:
         return False
@@ -39,22 +39,26 @@ def shows_task(verdict: Verdict) -> bool:
 
 
 def position(verdict: Verdict) -> str:
-    """Say which milestone is the first that doesn't pass."""
+    """Return "milestone 3 of 7 fails" for the first that doesn't pass, or "... is next" if not begun."""
     place = f"milestone {verdict.progress.reached + 1} of {len(required(verdict))}"
     return f"{place} is next" if shows_task(verdict) else f"{place} fails"
 
 
 def all_passed(verdict: Verdict) -> str:
-    """Return the words that say how many milestones and checks pass, when all do."""
+    """Return a phrase such as "7 milestones and all 4 checks pass", for a verdict that has passed."""
     return f"{len(required(verdict))} milestones and all {len(verdict.checks)} checks pass"
 
 
 def progress_bar(verdict: Verdict) -> str:
+    """Return a bar such as "[###....]", with a # for each milestone before the first that fails."""
     return f"[{'#' * verdict.progress.reached:.<{len(required(verdict))}}]"
 
 
 def report_heading(verdict: Verdict) -> str:
-    """Return the line above a failure: that its milestone has regressed, or its rule, or ""."""
+    """Return the line above a failure's report: the milestone's rule, and whether it has passed before.
+
+    "" if no milestone fails, or if the line would only repeat the report.
+    """
     current, first = verdict.progress.current, verdict.first
     if current is None or first is None or first.failure is None:
         return ""
@@ -66,7 +70,7 @@ def report_heading(verdict: Verdict) -> str:
 
 
 def so_far(result: Check | None) -> str:
-    """Describe how the reader's file fails a milestone, in one line. "" if it doesn't fail."""
+    """Describe in one line how the reader's file fails a milestone. "" if `result` is None or no failure."""
     if result is None or result.failure is None:
         return ""
     if (found := result.failure.counterexample) is not None:
@@ -77,7 +81,10 @@ def so_far(result: Check | None) -> str:
 
 
 def task_lines(milestone: Milestone, label: str, columns: int) -> Iterator[tuple[str, str]]:
-    """Yield a milestone's sentence, example and API, with their colors."""
+    """Yield (line, color) pairs with a milestone's rule, example and API, wrapped to `columns`.
+
+    `label` stands before the rule, such as "Next".
+    """
     yield from _wrap_in_color(f"{label}: {milestone.rule}", "bold", columns)
     if milestone.example:
         yield "", ""
@@ -89,7 +96,7 @@ def task_lines(milestone: Milestone, label: str, columns: int) -> Iterator[tuple
 
 
 def next_lines(verdict: Verdict, columns: int) -> Iterator[tuple[str, str]]:
-    """Yield the milestone that has passed last, the current one, and what the file does there."""
+    """Yield (line, color) pairs: the last passed milestone, the next one's task, and how that fails now."""
     if (milestone := current_milestone(verdict)) is None:
         return
     result = verdict.progress.optional if verdict.passed else verdict.first
@@ -105,7 +112,10 @@ def next_lines(verdict: Verdict, columns: int) -> Iterator[tuple[str, str]]:
 
 
 def optional_lines(verdict: Verdict, columns: int) -> Iterator[tuple[str, str]]:
-    """Yield what a file that passes all checks does in the optional milestone."""
+    """Yield (line, color) pairs on the optional milestone: that it passes, or else its task.
+
+    The task is shown only if all checks pass.
+    """
     if (optional := verdict.progress.optional) is not None and optional.passed:
         yield from _wrap_in_color(f"The optional milestone passes too: {optional.rule}", "green", columns)
     elif verdict.passed:
@@ -113,4 +123,5 @@ def optional_lines(verdict: Verdict, columns: int) -> Iterator[tuple[str, str]]:
 
 
 def _wrap_in_color(text: str, color: str, columns: int) -> list[tuple[str, str]]:
+    """Wrap the text to `columns`, and return a (line, color) pair for each line."""
     return [(row, color) for row in wrapped(text, columns=columns).splitlines()]

@@ -23,7 +23,11 @@ def progress_from(results: Sequence[Check]) -> MilestoneProgress:
 def advance_checkpoint(
     progress: MilestoneProgress, milestones: Sequence[Milestone], before: Checkpoint, text: str, began_as: str
 ) -> MilestoneProgress:
-    """Add the checkpoint to keep after checking `text`, and whether the current milestone is begun."""
+    """Return `progress` with its `checkpoint` and `is_begun` set, after a check of the code `text`.
+
+    The saved checkpoint `before` stays, unless it's empty or `text` reaches a new milestone.
+    `milestones` are all those of the step. `began_as` is the code that the reader's file started from.
+    """
     passed = tuple(one.name for one in takewhile(lambda one: one.passed, progress.milestones))
     checkpoint = before
     if not before.text:

@@ -30,7 +30,7 @@ class StepEntry(NamedTuple):
 
     @property
     def is_optional(self) -> bool:
-        """Return whether it belongs to the finale. Then it's graded only if a teacher names it."""
+        """Return whether it comes after the last chapter. Then it's graded only if a teacher names it."""
         return bool(self.finale_button)
 
 

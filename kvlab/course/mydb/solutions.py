@@ -26,7 +26,7 @@ class _SourceLine(NamedTuple):
 
 
 def solution_text(step: int, milestone: float = math.inf) -> str:
-    """Return our solution as it is after this many milestones of a step, or after all of them."""
+    """Return the reference solution's code after this many milestones of a step (by default, all)."""
     if milestone == 0:
         return solution_text(step - 1)
     return "".join(
@@ -34,9 +34,13 @@ def solution_text(step: int, milestone: float = math.inf) -> str:
     )
 
 
-def hint_with_our_lines(step: int, done: int, functions: Sequence[str]) -> ExerciseHint:
-    """Return the tip that shows our code after `done` earlier milestones: a diff, or these functions."""
-    before, after = solution_text(step, done), solution_text(step, done + 1)
+def reference_code_hint(step: int, milestone_index: int, functions: Sequence[str]) -> ExerciseHint:
+    """Return the hint that shows the reference solution's code for one milestone.
+
+    `step` is the number of the mydb step, and `milestone_index` counts its milestones from 0.
+    The hint shows the functions named in `functions`. If that's empty, it shows the milestone's diff.
+    """
+    before, after = solution_text(step, milestone_index), solution_text(step, milestone_index + 1)
     if functions:
         words = "Our file passes this milestone with lines that it already has."
         language, code = "python", definitions(after, functions)
@@ -49,6 +53,7 @@ def hint_with_our_lines(step: int, done: int, functions: Sequence[str]) -> Exerc
 
 @cache
 def _read_source_lines() -> list[_SourceLine]:
+    """Parse source.txt: each line of the reference solutions, with the range of versions that have it."""
     _, _, source = SOURCE.read_text(encoding="utf-8").partition("\n\n")
     lines = []
     for line in source.splitlines():
@@ -66,6 +71,6 @@ def _read_source_lines() -> list[_SourceLine]:
 
 
 def _parse_step_and_milestone(margin: str, default: float) -> tuple[int, float]:
-    """Parse a version such as "6.3" or "6". Without a milestone, use the `default`."""
+    """Parse "6.3" as (6, 3), which is a step and a milestone, and "6" as (6, `default`)."""
     step, _, milestone = margin.partition(".")
     return int(step), int(milestone) if milestone else default

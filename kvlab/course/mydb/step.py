@@ -16,7 +16,7 @@ from kvlab.course.mydb import check_thresholds
 from kvlab.course.mydb.general_rules import general_rule
 from kvlab.course.mydb.milestones import advance_checkpoint, progress_from
 from kvlab.course.mydb.registry import MYDB, MYDB_STEPS, SOLUTION_NAMES, STEPS
-from kvlab.course.mydb.solutions import hint_with_our_lines
+from kvlab.course.mydb.solutions import reference_code_hint
 from kvlab.course.mydb.task import EARLIER, TIMEOUT_MS, StepCheck, read_task_file
 from kvlab.course.verdict import Check, Checkpoint, MydbVerdict, Verdict
 from kvlab.design.examples import example
@@ -89,13 +89,13 @@ class MydbStep(DesignExercise, frozen=True, kw_only=True):
         return [hint for milestone in self.milestones for hint in self.milestone_hints(milestone.name)]
 
     def milestone_hints(self, name: str) -> list[ExerciseHint]:
-        """Return the tips of the milestone with this name, the smallest first. The last has our lines."""
+        """Return the named milestone's hints, least revealing first. The last shows the reference code."""
         milestone = self.milestone(name)
-        our_lines = hint_with_our_lines(self.number, self.milestones.index(milestone), milestone.lines)
-        return [*super().milestone_hints(name), our_lines]
+        code_hint = reference_code_hint(self.number, self.milestones.index(milestone), milestone.lines)
+        return [*super().milestone_hints(name), code_hint]
 
     def check_of(self, milestone: Milestone) -> StepCheck:
-        """Return the check that a milestone is a part of. That of an optional one has no name."""
+        """Return the check that a milestone belongs to, or a nameless stand-in for an optional milestone."""
         if not milestone.check:
             return StepCheck("", milestone.rule)
         return self.checks[self.check_names.index(milestone.check)]
@@ -113,7 +113,10 @@ class MydbStep(DesignExercise, frozen=True, kw_only=True):
         return [part for name in self.check_names if name in only for part in parts if part.check == name]
 
     def _parts_of(self, milestone: Milestone) -> Iterator[Part]:
-        """Yield one part for each seed of the fuzzer, or for each repeated milestone, or else just one."""
+        """Yield a milestone's units of work, each of which can run on its own.
+
+        There is one for each seed of the fuzzer, or for each earlier milestone that it repeats, or just one.
+        """
         from kvlab.fuzz.search import runs_per_seed
 
         names, check = (milestone.check, milestone.name, milestone.rule), self.check_of(milestone)
@@ -153,7 +156,10 @@ class MydbStep(DesignExercise, frozen=True, kw_only=True):
             check_run.demo = harness.first_run
 
     def stage_to_check(self, declared: Stage, piece: Path) -> Stage:
-        """Return the declaration without what isn't asked for. The file may still lack what is."""
+        """Return what the design declares about itself, without features that this step doesn't check.
+
+        Unlike other exercises, it raises nothing if a required feature is missing. `piece` isn't used.
+        """
         not_asked = ("conditions",) if self.deletes else ("deletes", "conditions")
         stage = replace(declared, features=tuple(one for one in declared.features if one not in not_asked))
         if self.chapter < FIRST_WITH_A_RING and not declared.places:
@@ -180,7 +186,7 @@ class MydbStep(DesignExercise, frozen=True, kw_only=True):
 
 @cache
 def mydb(number: int) -> MydbStep:
-    """Read the step with this number: 1 to 9 for those of the chapters, and then the optional ones."""
+    """Return a step of the reader's database by number: 1 to 9 for the chapters, then the optional ones."""
     entry, chapter = STEPS[number - 1], min(number, len(MYDB))
     path = chapters_folder() / "mydb" / f"{entry.name}.toml"
     task, starter = read_task_file(path), example(SOLUTION_NAMES[number - 1])

@@ -49,6 +49,6 @@ class TaskFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 def read_task_file(path: Path) -> TaskFile:
-    """Read the file of a step, with the value of each $NAME from check_thresholds.py."""
+    """Parse a step's TOML file, after replacing each $NAME by its value in check_thresholds.py."""
     text = Template(path.read_text(encoding="utf-8")).substitute(vars(check_thresholds))
     return msgspec.convert(tomllib.loads(text), TaskFile)

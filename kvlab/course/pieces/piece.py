@@ -111,7 +111,7 @@ class Piece(Exercise, msgspec.Struct, frozen=True, forbid_unknown_fields=True, k
 
     @property
     def hints(self) -> list[ExerciseHint]:
-        """Return the sections of hints.md: first a nudge, and nearly everything at the end."""
+        """Return one hint for each section of hints.md, the least revealing first."""
         text = self.file("hints.md").read_text(encoding="utf-8")
         _, *sections = re.split(r"^## +(.+)$", text, flags=re.MULTILINE)
         return [ExerciseHint(*map(str.strip, one)) for one in zip(sections[::2], sections[1::2], strict=True)]
@@ -130,7 +130,7 @@ class Piece(Exercise, msgspec.Struct, frozen=True, forbid_unknown_fields=True, k
 
     @cached_property
     def points(self) -> int:
-        """Return the most points, and read the checks only once: grading asks for each student."""
+        """Return the number of checks, which is the top score. Cached: grading asks for each student."""
         return super().points
 
     @cached_property
@@ -139,17 +139,23 @@ class Piece(Exercise, msgspec.Struct, frozen=True, forbid_unknown_fields=True, k
         return frozenset(re.findall(r"^(?:class|def|async def) (\w+)", self.starter_text, re.MULTILINE))
 
     def runs_in(self, stage: int) -> bool:
-        """Return whether the piece is a part of this stage."""
+        """Return whether kvlab's database uses this piece at `stage`: its version after that chapter."""
         return self.number <= stage <= (self.last_stage or stage)
 
     def file(self, name: str) -> Path:
-        """Return the file with this name, from the chapter's folder or else from that of its piece."""
+        """Return the path of a file that kvlab ships for this chapter, such as "solution.py".
+
+        Look in the chapter's folder, then in its subfolder piece/. If neither has it, return the former path.
+        """
         on_top, of_piece = self.folder / name, self.folder / PIECE_FOLDER / name
         return of_piece if not on_top.exists() and of_piece.exists() else on_top
 
     @property
     def wrong_folder(self) -> Path:
-        """Return the folder of its wrong answers, which only a clone has. Up to 0.8.0, that was wrong/."""
+        """Return the folder with deliberately wrong solutions, which only a clone of the repository has.
+
+        Up to 0.8.0, that was the chapter's wrong/. It's still used if it has Python files.
+        """
         own = self.folder / "wrong"
         if any(own.glob("*.py")):  # after a `git pull`, the folder may be left with only its __pycache__
             return own
@@ -165,7 +171,10 @@ class Piece(Exercise, msgspec.Struct, frozen=True, forbid_unknown_fields=True, k
 
 
 def rule_and_likely(text: str) -> tuple[str, str]:
-    """Split a check's docstring into the rule and the usual misunderstanding."""
+    """Return the rule (first paragraph) and the likely mistake from a check's docstring.
+
+    The mistake is the paragraph after "Likely: ", or "" if there is none.
+    """
     rule, *others = (" ".join(part.split()) for part in text.split("\n\n"))
     likely = next((other for other in others if other.startswith("Likely: ")), "")
     return rule, likely.removeprefix("Likely: ")

@@ -19,12 +19,12 @@ from kvlab.course.mydb.registry import STEPS
 
 
 def modules_of(step: int) -> list[ModuleType]:
-    """Import and return the modules that have the milestones of the step with this number."""
+    """Import and return the modules with the functions that check the milestones of this step number."""
     return [import_module(f"{__name__}.{name}") for name in STEPS[step - 1].check_modules]
 
 
 def run_milestone(harness: Harness, step: int, name: str) -> None:
-    """Run the function of the milestone with this name, in the step with this number. Raises CheckFailed."""
+    """Check the design in `harness` against milestone `name` of this step number. Raises CheckFailed."""
     functions = [getattr(module, name) for module in modules_of(step) if hasattr(module, name)]
     if not functions:
         files = " or ".join(f"{module.__name__.replace('.', '/')}.py" for module in modules_of(step))
@@ -33,7 +33,7 @@ def run_milestone(harness: Harness, step: int, name: str) -> None:
 
 
 def repeat_milestone(harness: Harness, step: int, milestone: Milestone) -> None:
-    """Run a milestone of an earlier step. Raises CheckFailed, which says where the milestone is from."""
+    """Check a milestone of the earlier step with this number. Raises CheckFailed, which names that step."""
     try:
         run_milestone(harness, step, milestone.name)
     except CheckFailed as failure:
@@ -43,7 +43,10 @@ def repeat_milestone(harness: Harness, step: int, milestone: Milestone) -> None:
 
 
 def run_fuzzer(harness: Harness, check: CheckSpec, index: int) -> None:
-    """Fuzz the step's promises under this check's faults, with its seed at `index`. Raises CheckFailed."""
+    """Fuzz the design under the check's faults, with the check's seed number `index`.
+
+    Raises CheckFailed if a run breaks a promised guarantee, or if no run of any seed can decide one.
+    """
     if harness.requirements.has_siblings:
         clocks.require_contexts(harness)
     promises = harness.requirements.promises or (cap.chosen_promise(harness),)
