@@ -67,9 +67,9 @@ def check_imports(exercise: Exercise, path: Path) -> None:
 
 
 def _is_one_of(imported: str, definitions: set[tuple[str, str]]) -> bool:
-    """Return whether the dotted name `imported` is one of these (module, name) pairs, or such a module.
+    """Return whether the dotted name `imported` is a (module, name) in `definitions`, or one's module.
 
-    A module's path from before it was moved counts too.
+    The old name of a moved module counts too.
     """
     module, _, name = imported.rpartition(".")
     modules = {module for module, _ in definitions}
@@ -108,7 +108,7 @@ _our_threads: set[int] = set()
 
 @contextmanager
 def around(path: Path) -> Iterator[None]:
-    """Forbid the code of this file to use files, processes, connections and time.sleep in a `with` block."""
+    """In a `with` block, forbid the code in `path` to use files, processes, connections and time.sleep."""
     global _checked_file, _our_threads
     sleep, no_bytecode = time.sleep, sys.dont_write_bytecode
 
@@ -136,8 +136,8 @@ def around(path: Path) -> Iterator[None]:
 def _sqlite_in_memory() -> Iterator[None]:
     """Patch sqlite3 in this block, so that an in-memory database can't open files with ATTACH or VACUUM INTO.
 
-    Those raise no audit event. The audit hook can't set an authorizer: it sees a connection too early.
-    It only refuses the connections that don't come from here.
+    Those raise no audit event, and `_audit_hook` sees a connection too early to set its authorizer.
+    So the patch sets the authorizer, and the hook refuses each connection that bypasses the patch.
     """
     try:
         import sqlite3
@@ -174,10 +174,9 @@ _hooked: list[bool] = []
 
 
 def _audit_hook(event: str, args: tuple[object, ...]) -> None:
-    """Raise PieceFailed if the reader's code causes a forbidden event, such as opening a file or a socket.
+    """Raise PieceFailed if the checked file causes a forbidden audit event, such as opening a socket.
 
-    This is the hook for `sys.addaudithook`. It does nothing unless a file is being checked.
-    During a check, it also raises ImportError for the dbm modules that open files without an event.
+    During a check, also raise ImportError for the dbm modules that open files without an event.
     """
     if event == "builtins.id" or not _checked_file:  # a node's disk calls `id` for each part of a value
         return
@@ -226,8 +225,8 @@ def _source_of(path: str) -> str:
 def _is_read_by_python(frame: FrameType, path: str) -> bool:
     """Return whether `frame` is Python itself reading `path`, for an allowed import or a traceback's line.
 
-    The solutions are Python files too, so nothing in the chapters can be imported. Neither can the files of
-    other students, or Gradescope's settings with the seed. They may be in the current folder.
+    Only installed files outside the chapters may be imported. That keeps out the solutions, and what the
+    current folder may hold: other students' files, or Gradescope's settings with the seed.
     """
     code, file = frame.f_code, Path(path)
     if code.co_filename.startswith(("<frozen importlib", "<frozen zipimport")):
@@ -243,9 +242,9 @@ def _is_installed(file: Path) -> bool:
 
 
 def _installed_folders() -> list[Path]:
-    """Return the folders from which the reader's code may import: those of Python and its packages.
+    """Return the folders that the reader's code may import from: each loaded package's, and `sys.path`.
 
-    A clone of kvlab and the current folder may contain anything, so only their loaded packages count.
+    The current folder and the root of a kvlab clone are left out, because they may contain anything.
     """
     clone = Path(__file__).parents[3]
     others = {Path.cwd(), *([clone] if (clone / "pyproject.toml").exists() else [])}

@@ -17,10 +17,10 @@ from kvlab.promises import GUARANTEES
 def with_broken_rule(
     found: Counterexample, suite: CheckSuite, check_rule: str, failure: CheckFailed
 ) -> Counterexample:
-    """Return the counterexample with two sentences filled in, `check` and `rule`.
+    """Return a copy of `found` that says what the check tests (`.check`) and what was broken (`.rule`).
 
-    `check` is `check_rule`, what the failed check tests. `rule` is what the failure breaks, or "" if unknown.
-    They can differ: a check of speed may find a wrong value.
+    They can differ: a check of speed may find a wrong value. `.rule` is "" if unknown.
+    `.check` is `check_rule`, or the rule of an earlier chapter's check if that one failed.
     """
     violation = found.violation  # a replay may have made it more exact than the failure's
     chapter, check = failure.earlier_check or (0, check_rule)

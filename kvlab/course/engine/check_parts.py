@@ -76,9 +76,9 @@ def result_of_check(spec: CheckSpec, results: Sequence[Check]) -> Check:
 
 
 def slowest(hotspots: Iterable[Hotspot | None], seconds: float = 0) -> Hotspot | None:
-    """Return the reader's function with the most steps over all these profiles, or None if it has too few.
+    """Return the function with the most steps, summed over `hotspots`, or None if it's under `SLOW_STEPS`.
 
-    `seconds` is how long the checks' current part has run. After a few, fewer steps are enough.
+    Once the current part of a check has run for `LONG_S` `seconds`, the threshold is `COSTLY_STEPS`.
     A final verdict passes 0, so it's the same on each machine.
     """
     calls: Counter[str] = Counter()

@@ -142,7 +142,7 @@ def _counterexample(
 def _situation_sentence(failure: CheckFailed, has_events: bool) -> str:
     """Return the failure's situation, such as which servers were down, as a sentence for its report.
 
-    Return "" if nothing was special, or if it's a random run whose report already lists its events.
+    Return "" if nothing was special, or for a random run whose report lists its events (`has_events`).
     """
     story = failure.story
     if not story or story in (CALM, AS_WRITTEN) or (failure.is_random and has_events):
@@ -152,10 +152,7 @@ def _situation_sentence(failure: CheckFailed, has_events: bool) -> str:
 
 
 def _abridged_lines(lines: Sequence[str], is_unshrunk_random_run: bool) -> tuple[str, ...]:
-    """Shorten a scenario for a report: keep its first and last lines, and cut each long line.
-
-    Return () for a long random run that wasn't shrunk.
-    """
+    """Cut a long scenario's middle and its long lines. Return () for a long, unshrunk random run."""
     if len(lines) > CALL_LOG_MAX and is_unshrunk_random_run:
         return ()  # the mistake can be anywhere in a run that wasn't shortened, so its end says nothing
     if len(lines) > CALL_LOG_MAX:

@@ -35,7 +35,7 @@ def random_runs(check_run: CheckRun, spec: CheckSpec) -> None:
 
 
 def with_promises(config: ClusterConfig, names: Sequence[str], spec: CheckSpec) -> ClusterConfig:
-    """Return the config with the guarantees `names` instead of the design's, under the faults of `spec`."""
+    """Return a config whose design promises only `names` and `DENIED`, each despite `spec.faults`."""
     promises = tuple(Promised(name, spec.faults) for name in (*names, DENIED))
     return replace(config, stage=replace(stages.find(config.stage), promises=promises))
 
@@ -68,7 +68,7 @@ def fuzz(
 
 
 def _shrunk_failure(check_run: CheckRun, failed_run: Judged, work: float) -> CheckFailed:
-    """Shrink a failed run of the fuzzer, and return its CheckFailed. `work` limits the effort."""
+    """Shrink a failed run for about `work` simulator steps at most (0: don't). Return its CheckFailed."""
     runs = (run for run in [failed_run])
     (small,) = find_counterexample(runs, work=work, apart=check_run.afterwards, earlier=check_run.earlier)
     return _failure_of(small)

@@ -159,7 +159,7 @@ class CheckRun:
     def afterwards(self) -> Iterator[None]:
         """Wrap the work on a failure's report, so that it can't change the check's outcome.
 
-        The block gets its own step budget. An exception in it is caught, and recorded in `no_steps`.
+        The block gets its own step budget. An exception ends it silently, and is noted in `self.no_steps`.
         """
         try:
             with METER.apart():
@@ -194,9 +194,9 @@ class CheckRun:
             self.printed += cluster.world.print_log.prints()
 
     def require_service(self) -> None:
-        """Raise the CheckFailed of the first failed or slow request, if too few were answered in time.
+        """Raise the first failed or slow request's CheckFailed, if under `ok_percent` were answered in time.
 
-        Requests with and without faults are counted separately. The count with faults then starts again.
+        Requests with and without faults are judged separately. If both pass, forget those with faults.
         """
         for tally in (self.calm, self.troubled):
             served = tally.asked - len(tally.misses)
@@ -241,7 +241,10 @@ class CheckedCluster:
             self._faults.append(event)
 
     def failure(self, violation: v.Violation, *ending: Command, key: Key | None = None) -> CheckFailed:
-        """Return a CheckFailed with the commands so far, and then `ending`: those that show the violation."""
+        """Return a CheckFailed with the commands so far, followed by `ending`, which shows the violation.
+
+        Pass `key` if only that key matters. The report may then omit the requests for other keys.
+        """
         failure = CheckFailed(violation, self.situation, [*self.lines, *ending])
         failure.key, failure.printed = key, self.world.print_log.prints()
         return failure
@@ -263,7 +266,10 @@ class CheckedCluster:
     # -- any line --------------------------------------------------------------------------------
 
     def do(self, *commands: Command) -> None:
-        """Run and record these commands of a scenario. Raises CheckFailed if one fails or a node crashes."""
+        """Run and record these commands. Raises CheckFailed if a node crashes or a command fails.
+
+        A failed `Expect` doesn't raise. It only shows in `self.last_step`.
+        """
         for command in commands:
             self.lines.append(command)
             self.last_step = self.world.run(self.session.do(command))
@@ -278,7 +284,7 @@ class CheckedCluster:
         self.judge(report.failure)
 
     def judge(self, step_failure: StepFailure | None) -> None:
-        """Raise CheckFailed if a node has crashed, or else if a command has failed with `step_failure`."""
+        """Raise CheckFailed for the first crash of a node, or else for `step_failure` unless it's None."""
         if self._faults:
             raise self.crash(self._faults[0])
         if step_failure is not None:
@@ -297,10 +303,7 @@ class CheckedCluster:
         self.wait(1000 * self.requirements.recover_s)
 
     def until(self, condition: Callable[[], bool], step_ms: int, within_s: int = 0) -> None:
-        """Advance simulated time by `step_ms` until `condition()` is true. On a timeout, return silently.
-
-        The timeout is `within_s`, or by default the time that a design gets to recover from a fault.
-        """
+        """Wait in steps until `condition()` is true. Give up silently after `within_s` (0: `recover_s`)."""
         ends_ms = self.world.at_ms() + 1000 * (within_s or self.requirements.recover_s)
         while not condition() and self.world.at_ms() < ends_ms:
             self.wait(step_ms)
@@ -314,7 +317,7 @@ class CheckedCluster:
         self.until(lambda: self.ask(command).outcome is Outcome.OK, step_ms=100)
 
     def ask(self, command: Put | Get | Delete) -> Result:
-        """Send a client's request, and return its result without verifying its outcome, value or speed."""
+        """Send a request, and return its result unchecked. A write doesn't change what `read` expects."""
         self.do(command)
         assert isinstance(self.session.last, Result)
         if isinstance(command, Put):
@@ -333,7 +336,7 @@ class CheckedCluster:
         return keys
 
     def new_value(self) -> bytes:
-        """Return a value that no key has had. It may be greater or less than those before it."""
+        """Return a random value. It's unique in this cluster if a command has run since the last call."""
         random, number = self.check_run.random, len(self.lines)
         if self.requirements.cas:
             return b"%d.%02d" % (random.randrange(1, 100) + 100 * (number // 100), number % 100)
@@ -358,6 +361,7 @@ class CheckedCluster:
         """Write a new value through the node `via`, and return the result.
 
         Use compare-and-set if the exercise has it and only one old value is possible. Otherwise, use a put.
+        Raises CheckFailed if the node refuses that compare-and-set, claiming that the old value differs.
         """
         old, *others = self.right(key)
         if not self.requirements.cas or others:
@@ -369,10 +373,7 @@ class CheckedCluster:
         return result
 
     def try_stale_cas(self, key: Key, via: NodeName, old: Value) -> None:
-        """Send a compare-and-set that expects the outdated value `old`. Raises CheckFailed if it succeeds.
-
-        Do nothing if `old` may still be the key's value.
-        """
+        """If `old` is surely outdated, send a cas that expects it. Raises CheckFailed if that succeeds."""
         if old in self.right(key):
             return
         current = v.texts(self.right(key)[0])
@@ -445,17 +446,17 @@ class CheckedCluster:
         self._latest = {key: self._agreed_value(key) for key in self._latest}
 
     def _agreed_value(self, key: Key) -> dict[NodeName | None, Value]:
-        """Return `{None: value}` for a key whose copies have converged. None stands for "all nodes know it".
+        """Return a converged key's new entry for `_latest`: `{None: value}`, where None means "on all nodes".
 
-        If no running node has a copy to compare, return the key's entry in `_latest` unchanged.
+        If no running node has a copy to compare, return its current entry.
         """
         copies = self.copies(key)
         return {None: copies[0][1]} if copies else self._latest[key]  # all its replicas may be dead
 
     def copies(self, key: Key) -> list[tuple[NodeName, Value]]:
-        """Return (node, value) for each copy of the key that must converge, on the running nodes.
+        """Return (node, value) for each running replica of the key. These copies must converge.
 
-        Other nodes than its replicas count only if they have the key and all replicas are running.
+        If all replicas are running, also include any other running node that stores the key.
         Raises CheckFailed if the nodes disagree on which are the replicas.
         """
         if not self.world.stage.places:

@@ -35,7 +35,7 @@ class Executor:
         self.activities: dict[str, Activity] = {}
 
     def result(self, wanted: Sequence[Part], on_news: Callable[[], object]) -> Check:
-        """Return the result of `wanted[0]`, and run that part of a check unless its result is stored.
+        """Return the result of the part `wanted[0]`. Run it first, unless `self.results` has it.
 
         The rest of `wanted` is needed later, so a pool may start on it. `on_news` is called on progress.
         """
@@ -51,10 +51,7 @@ class Executor:
         return self.results[part.name]
 
     def run(self, part: Part, on_activity: Callable[[Activity], object]) -> Check:
-        """Run one part of a check, and return its result. Raises PieceError if the file has cheated.
-
-        `on_activity` gets the progress a few times per second.
-        """
+        """Run a part and return its result. `on_activity` gets progress. Raises PieceError on cheating."""
         began = told_at = time.monotonic()
 
         def report_if_due() -> None:
@@ -72,10 +69,7 @@ class Executor:
         return result
 
     def explained(self, part: Part) -> Check:
-        """Return the result of a part of a check, with any failure shrunk and traced to the reader's lines.
-
-        Raises PieceError if the file has cheated.
-        """
+        """Return a part's result, with any failure shrunk and traced. Raises PieceError on cheating."""
         result = self.runner.explained(part)
         self.verify()
         return result

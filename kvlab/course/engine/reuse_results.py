@@ -15,10 +15,10 @@ from kvlab.world.print_capture import Prints
 
 
 def still_valid(known: PartResults, text: str) -> dict[str, Check]:
-    """Return the cached results that also hold for the file's new `text`, by the name of their check's part.
+    """Return the cached results that also hold for the file's new `text`, by the name of their part.
 
-    If more than comments and layout changed, none do.
-    A failure keeps its old digest, because its trace still has the old line numbers.
+    If the code changed, none do. If only comments or layout did, failures such as crashes are dropped.
+    Other failures keep the old text's digest, which shows that their traces have old line numbers.
     """
     if known.text == text:
         return dict(known.results)
@@ -52,7 +52,7 @@ def _moved_lines(old: str, new: str) -> dict[int, int] | None:
     """Map the line number of each call in the source `old` to its line number in the source `new`.
 
     Return None if they differ in more than layout, or if the calls of one line are now on several.
-    `same_code` forgives too much for this: an unused import can fail.
+    Unlike in `same_code`, an unused import is a difference, because it can fail.
     """
     try:
         with warnings.catch_warnings(action="ignore"):  # the checks show them

@@ -52,9 +52,7 @@ def run_checks(
     """Load the design in the file `piece`, and return an iterator that runs each check and yields its result.
 
     `only` names the checks to run (None: all). With `shrinks`, a failure is minimized and traced.
-    `previous_text` is what the file began as, and `passing_text` is the file at its last new milestone.
-    A report prefers the lines that have changed since those.
-
+    `previous_text` and `passing_text` are older versions of the file, as for `PartRunner`.
     Raises PieceError at once if the file has no valid node, and UserError for an unknown file or check.
     """
     names = [spec.name for spec in suite.checks]
@@ -200,8 +198,8 @@ def cluster_of(suite: CheckSuite, piece: Path, seed: int) -> ClusterConfig:
 def _out_of_steps(error: PieceError, before: CheckFailed | None) -> CheckFailed:
     """Return the "endless" failure of a check whose step budget ran out with this `error`.
 
-    `before` is the failure that the check itself found, which is changed and returned.
-    It's None if the check passed, because the reader's code may have caught the error.
+    `before` is the failure that the check itself found. It's changed in place and returned.
+    Pass None if the check passed anyway, as it can when the reader's code catches the error.
     """
     crash = crash_of(error, is_endless=True)
     failure = CheckFailed(crash) if before is None else before

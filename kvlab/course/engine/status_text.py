@@ -25,7 +25,7 @@ def so_far(status: CheckStatus, *, has_milestones: bool) -> str:
 
 
 def now_checking(status: CheckStatus) -> str:
-    """Return the words that precede the current rule in the status line, such as "Now checking"."""
+    """Return "Now checking" with any count of runs, or "Now the optional one" after the required checks."""
     if len(status.outcomes) == status.total:
         return "Now the optional one"
     if status.runs <= 1:

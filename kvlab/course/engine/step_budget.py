@@ -100,10 +100,10 @@ class Meter:
             self._batch.clear()
 
     def _end_batch(self) -> NoReturn:
-        """Charge the steps since the last call to the budget. Raises PieceFailed if they exceed a limit.
+        """Charge the finished batch of steps to the budget. Raises PieceFailed if that exceeds a limit.
 
-        For speed, steps are counted in batches, and the iterator `ticks` calls this after each.
-        Within the limits, refill the batch and raise StopIteration, which makes `ticks` move on to it.
+        For speed, a step only takes an item from `ticks`, which calls this when the batch is used up.
+        Within the limits, refill the batch and raise StopIteration, so that `ticks` reads the batch again.
         """
         self.left -= len(self._batch)
         self._steps_by_code[sys._getframe(1).f_code.co_qualname] += len(self._batch)
@@ -142,7 +142,10 @@ class Meter:
         self._waits = 0
 
     def hotspot(self) -> Hotspot | None:
-        """Return the reader's function with the most steps since `reset_profile`, or None if it has few."""
+        """Return the reader's function with the most steps since `reset_profile`.
+
+        Return None unless it took more than `HOT_STEPS` steps per `await` or message.
+        """
         by_function: Counter[str] = Counter()
         for qualified, steps in self._steps_by_code.items():
             # A comprehension or a lambda counts for the function around it.

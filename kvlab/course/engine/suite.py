@@ -41,9 +41,9 @@ class CheckSuite(Requirements, frozen=True, kw_only=True):
 
     @abstractmethod
     def stage_to_check(self, declared: Stage, piece: Path) -> Stage:
-        """Return the features and promises that the design `declared`, limited to those that are checked.
+        """Return `declared`, the design's description of itself, without what this suite doesn't check.
 
-        Raises PieceError, which names the file `piece`, if the design lacks a required method.
+        May raise PieceError, which names the file `piece`, if the design lacks a required method.
         """
 
     @property

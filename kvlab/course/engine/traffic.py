@@ -54,9 +54,9 @@ def recording(world: SimWorld) -> Iterator[list[Message]]:
 
 
 def with_costliest_method(budget: OverBudget, messages: Sequence[Message]) -> OverBudget:
-    """Add to a budget's violation the method that causes the largest share of the messages or bytes.
+    """Return a copy of `budget` that names the method with the largest share of the messages or bytes.
 
-    Only a budget of bytes counts a call and its answer apart.
+    For messages, a method's calls and answers are added up. For bytes, they're ranked separately.
     """
     groups: dict[tuple[str, bool], list[Message]] = defaultdict(list)
     for message in messages:

@@ -35,7 +35,7 @@ class WorkerPool(Executor):
     def __init__(self, local: Executor, size: int, *, whole: bool, current: str) -> None:
         """Fork up to `size` workers, each with a copy of the executor `local`.
 
-        With `whole`, the checks go on after a failure. The milestone named `current` starts early.
+        With `whole`, the checks go on after a failure. The parts of the milestone `current` get priority.
         """
         super().__init__(local.runner, local.verify)
         self._local, self._whole, self._current = local, whole, current
@@ -46,6 +46,10 @@ class WorkerPool(Executor):
                 self._workers.append(self._fork_worker())
 
     def result(self, wanted: Sequence[Part], on_news: Callable[[], object]) -> Check:
+        """Wait only for the part `wanted[0]`, and return its result. Idle workers start on the others.
+
+        If its worker has died, or there are none, run it here. `on_news` is called on progress.
+        """
         part = wanted[0]
         while part.name not in self.results:
             self._assign_idle_workers(wanted)
@@ -75,6 +79,7 @@ class WorkerPool(Executor):
         return super().explained(part)
 
     def close(self) -> None:
+        """Kill all workers, even those that are running a part."""
         for worker in [*self._workers]:
             self._kill_worker(worker)
 
@@ -134,9 +139,10 @@ class WorkerPool(Executor):
 
 
 def sort_by_urgency(waiting: Sequence[Part], first: Part, current: str) -> list[Part]:
-    """Sort parts of checks by when to start them: `first`, then the `current` milestone, which likely fails.
+    """Return the waiting parts in the order to start them: `first`, then the rest in one of two orders.
 
-    Once the chapter's own milestones are done, the long parts come next. So all workers end together.
+    If `first.is_own`, the own parts of the milestone `current` come next, because they likely fail.
+    Otherwise, the parts with the most runs come next, so that all workers end together.
     """
     if first.is_own:
         return sorted(waiting, key=lambda part: (part != first, not (part.is_own and part.group == current)))

@@ -136,9 +136,10 @@ class Project(DesignExercise, frozen=True, kw_only=True):
         return asdict(found) if found else {}
 
     def stage_to_check(self, declared: Stage, piece: Path) -> Stage:
-        """Return what the design `declared`, without its own promises and without unrequired delete or cas.
+        """Return a copy of `declared`, the design's description of itself, fitted to this project.
 
-        Raises PieceError if it lacks a method or a `context` parameter that the project requires.
+        The copy has no promises, the project's `replicas_min`, and delete or cas only if they're required.
+        Raises PieceError if the design lacks a required `cas`, `delete` or `context` parameter.
         """
         if self.cas and not declared.conditions:
             shape = "async def cas(self, key, old, new)"
@@ -253,9 +254,9 @@ def _build_project(settings: ProjectFile, path: Path, *, is_teachers: bool) -> P
 
 
 def _fill_in_numbers(text: str, numbers: dict[str, str], *toml_keys: str | int) -> str:
-    """Replace each `{name}` in a text by `numbers[name]`. Raises Mistake for an unknown name.
+    """Return the stripped text with `numbers[name]` for each `{name}`, and one brace for `{{` or `}}`.
 
-    `toml_keys` is the path to the text in the project's file, for that error.
+    An unknown name raises Mistake at `toml_keys`, the path to the text in the project's file.
     """
 
     def look_up(found: re.Match[str]) -> str:

@@ -129,7 +129,7 @@ class ProjectFile(Requirements, frozen=True, kw_only=True):
         return tuple(feature for feature, is_asked in asked.items() if is_asked)
 
     def varies(self, check: ProjectCheck) -> bool:
-        """Return whether this check has a scenario that also runs with other keys and values."""
+        """Return whether a check's scenario also runs with other keys and values (default: in cases)."""
         is_wanted = bool(self.starter) if check.vary is None else check.vary
         return is_wanted and bool(check.scenario)
 
