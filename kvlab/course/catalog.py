@@ -83,9 +83,9 @@ def find_design_exercise(typed: str) -> DesignExercise:
 
 
 def find_chapter(typed: Key, wanted: str) -> Chapter:
-    """Return the chapter with this key. Raises UserError if it's unknown, or another kind of exercise.
+    """Return the chapter with this key. Raises UserError if there is none.
 
-    `wanted` is what the caller needs a chapter for, such as "questions". The error says that it's missing.
+    For another kind of exercise, the error is `missing_feature_error(exercise, wanted)`.
     """
     if isinstance(exercise := find_exercise(typed), Chapter):
         return exercise
@@ -93,9 +93,9 @@ def find_chapter(typed: Key, wanted: str) -> Chapter:
 
 
 def missing_feature_error(exercise: Exercise, feature: str) -> UserError:
-    """Return the error that an exercise has no `feature`, with advice on what to do instead.
+    """Return an error such as "case zombie has no solution", with advice on what to do instead.
 
-    `feature` is a key of INSTEAD, such as "solution".
+    `feature` is "solution", "questions", "promise to break" or "experiment".
     """
     helps, file = "hint" if exercise.hints else "check", f"{exercise.place}/{exercise.piece}"
     advice = INSTEAD[feature].format(key=exercise.key, file=file, helps=helps)

@@ -76,14 +76,11 @@ class DesignExercise(CheckSuite, Exercise, frozen=True, kw_only=True):
         return "\n\n".join(filter(None, paragraphs)) + "\n"
 
     def task_sections(self, play: str, repair: str) -> list[str]:
-        """Return the Markdown paragraphs between the task's opening letter and its fine print.
-
-        Unless they are "", `play` and `repair` replace the instructions to play a level and to repair a bug.
-        """
+        """Return the task's paragraphs between `letter` and `fine_print`. Arguments: see `task_markdown`."""
         return []
 
     def cap_paragraph(self) -> str:
-        """Return Markdown that says how a failed main check caps the points, or "" without main checks."""
+        """Return Markdown on the cap on points, listing the main checks unless it has a level, or ""."""
         rules = [f"* {check.rule}" for check in self.checks if check.main]
         if not rules:
             return ""
@@ -94,24 +91,18 @@ class DesignExercise(CheckSuite, Exercise, frozen=True, kw_only=True):
         return "\n".join([heading, "", *rules])
 
     def with_results(self, verdict: Verdict, results: Sequence[Check], only: Collection[str]) -> Verdict:
-        """Return the verdict with its `checks` filled in from `results`.
+        """Return the verdict with `checks` set from `results`, which has one result for each check.
 
-        `results` has one result for each milestone, or for each check if there are no milestones.
-        `only` names the checks that were asked for. Empty means all.
+        If there are milestones, it has one for each milestone, and a check sums up those that belong to it.
+        Then only the checks named in `only` are set. If `only` is empty, all are, and so is `progress`.
         """
         return replace(verdict, checks=tuple(results))
 
     def measure(self, piece: Path, seed: int) -> dict[str, float]:
-        """Run the design at `piece`, and return its figures by name, such as messages for a write.
-
-        Empty if the exercise measures nothing.
-        """
+        """Run the design at `piece`, and return its figures (such as messages per write) by name, if any."""
         return {}
 
 
 def describe_cap(points: int) -> str:
-    """Return the phrase "at most N of `points` points, unless ..." for a file that fails a main check.
-
-    It has an "unless", because a student's kvlab can't know whether their teacher caps the points.
-    """
+    """Return "at most 3 of 8 points, unless your teacher has turned that rule off", for `points` = 8."""
     return f"at most {cap_of(points)} of {points} points, {UNLESS_TURNED_OFF}"

@@ -84,7 +84,7 @@ class Exercise:
 
     @property
     def found_by(self) -> Key:
-        """Return what to pass to `find_exercise` to get this exercise, from any process and folder."""
+        """Return the argument that `find_exercise` needs for it: its key, or a teacher's TOML path."""
         return self.key
 
     @property
@@ -114,7 +114,7 @@ class Exercise:
 
     @abstractmethod
     def given_files(self) -> dict[str, str]:
-        """Return the text of each file for its folder in a workspace, by name, except the pytest file."""
+        """Return the files that a workspace gets, as {name: text}: the starter too, but no pytest file."""
 
     @property
     @abstractmethod
@@ -223,10 +223,7 @@ class Exercise:
 
     @property
     def copies(self) -> Mapping[str, Path]:
-        """Return the files that another machine needs to check a teacher's exercise, by destination path.
-
-        Empty for an exercise that comes with kvlab.
-        """
+        """Return the files that another machine needs for a teacher's exercise, by destination, or {}."""
         return {}
 
     @property
@@ -240,10 +237,10 @@ class Exercise:
         return frozenset()
 
     def task_markdown(self, *, play: str = "", repair: str = "") -> str:
-        """Return the task's whole text, as in letter.md, or "" if a lesson states the task.
+        """Return the task as the reader gets it in letter.md, or "" if a lesson states the task.
 
-        In a debugging case, `play` and `repair` replace the sentences that say which command to type
-        to play its level and to repair its bug.
+        A debugging case says how to play its level and how to repair its bug. To word that differently,
+        pass a Markdown paragraph as `play` or `repair`.
         """
         return ""
 
@@ -265,10 +262,9 @@ class Exercise:
     def with_checkpoint(
         self, verdict: Verdict, before: Checkpoint | None, text: str, previous_text: str
     ) -> Verdict:
-        """Return the verdict with a checkpoint: the file as it was when it last reached a new milestone.
+        """Return the verdict with the checkpoint to save next. Without milestones, return it unchanged.
 
-        `before` is the saved checkpoint. With None, the verdict gets none. `text` is the checked code, and
-        `previous_text` is the code that the file began as ("": the starter).
-        An exercise without milestones returns the verdict unchanged.
+        `before` is the checkpoint saved so far, or None to keep no checkpoint. `text` is the checked code.
+        `previous_text` is the code that the reader began this exercise with, or "" for the starter.
         """
         return verdict

@@ -67,7 +67,7 @@ def given_files(exercise: Exercise) -> Iterator[tuple[str, str]]:
 
 
 def tests_text(exercise: Exercise) -> str:
-    """Return a pytest file with a test for each check. Plain functions get an editor's run buttons."""
+    """Return the text of the reader's pytest file, which has a test function for each check."""
     head = (
         f'"""The checks of {exercise.label} as tests, for pytest and for your editor\'s buttons.\n\n'
         f"They check the {exercise.piece} next to this file. Only `kvlab check {exercise.key}` notes your "
@@ -115,7 +115,7 @@ def with_includes(lesson: str) -> str:
 
 
 def is_given(exercise: Exercise, name: str, text: str) -> bool:
-    """Return whether `text` is the exercise's file `name` as kvlab wrote it, in this or a past release."""
+    """Return whether `text` is exactly the file `name` that kvlab gives out, or gave in a past release."""
     if name == exercise.piece:
         today: str | None = exercise.starter_text
     else:
@@ -136,7 +136,7 @@ def has_released_content(exercise: Exercise, name: str, text: str) -> bool:
 
 
 def is_older(exercise: Exercise, text: str) -> bool:
-    """Return whether the reader's `text` began as an older starter: it has a docstring only that had."""
+    """Return whether `text` has a docstring that an earlier starter had, and today's starter doesn't."""
     found = docstring_digests(text) & set(released(exercise).texts)
     return not found <= {digest(""), *docstring_digests(exercise.starter_text)}
 
@@ -156,7 +156,7 @@ def docstring_digests(text: str) -> frozenset[str]:
 
 
 def checks_named(exercise: Exercise, names: Iterable[str]) -> list[str]:
-    """Return the current full names of checks that a user has typed. Raises UserError if one is unknown."""
+    """Resolve check names, which may be former ones or lack the prefix. Raises UserError if unknown."""
     known, before = exercise.check_names, released(exercise).checks
     found = []
     for name in names:

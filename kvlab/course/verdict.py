@@ -159,7 +159,7 @@ class Check(msgspec.Struct, frozen=True):
 
     @property
     def found_mistake(self) -> bool:
-        """Return whether the outcome is anything but "passed" or "not written yet"."""
+        """Return whether the outcome is neither PASSED nor TO_DO. So NOT_TRIED and OURS count too."""
         return self.outcome not in (CheckOutcome.PASSED, CheckOutcome.TO_DO)
 
 
@@ -189,7 +189,7 @@ class Checkpoint(msgspec.Struct, frozen=True):
 
     @property
     def passing_text(self) -> str:
-        """Return the saved code, to compare a failing file with. "" if it may have that mistake too."""
+        """Return the saved code to compare a failing file with, or "" if it may have unfinished work."""
         return "" if self.has_later_work else self.text
 
     @classmethod
@@ -273,7 +273,7 @@ class BaseVerdict(msgspec.Struct, frozen=True, tag=True):
 
     @property
     def measured(self) -> Mapping[str, float]:
-        """Return the design's figures, such as its messages for a write. They have no points."""
+        """Return the design's figures by name, such as messages per write. They don't affect the score."""
         return {}
 
     @property
@@ -322,7 +322,7 @@ class BaseVerdict(msgspec.Struct, frozen=True, tag=True):
 
     @property
     def is_grade(self) -> bool:
-        """Return whether no kvlab bug or machine trouble affected it. Only then may it count or be saved."""
+        """Return whether the verdict may count and be saved: no kvlab bug or machine trouble spoiled it."""
         return not self.accident and not self.ours
 
     @property
@@ -333,7 +333,7 @@ class BaseVerdict(msgspec.Struct, frozen=True, tag=True):
 
     @property
     def failures(self) -> list[Check]:
-        """Return the failed checks: in the order of the milestones, or else the unwritten ones last."""
+        """Return the failed checks in milestone order. Without milestones, those still TO_DO come last."""
         said = [check for check in self.checks if check.failure is not None]
         if names := [milestone.name for milestone in self.progress.milestones]:
             return sorted(said, key=lambda check: names.index(check.milestone))
@@ -358,6 +358,7 @@ class DesignVerdict(BaseVerdict, frozen=True):
 
     @property
     def stopped_early(self) -> bool:
+        """Return whether a check was skipped after an earlier one failed."""
         return any(check.outcome is CheckOutcome.NOT_TRIED for check in self.checks)
 
 
@@ -410,12 +411,12 @@ class CheckStatus(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def passed(self) -> int:
-        """Return how many checks or milestones have passed so far."""
+        """Return how many checks have passed so far. In mydb, count milestones instead."""
         return self.outcomes.count(CheckOutcome.PASSED)
 
     @property
     def has_passed_its_own(self) -> bool:
-        """Return whether all milestones that this exercise adds have passed, and nothing has failed yet."""
+        """Return whether the first `own` milestones (at least one) have passed, and none has failed yet."""
         return 0 < self.own <= self.passed == len(self.outcomes)
 
 

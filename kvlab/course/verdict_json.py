@@ -60,7 +60,7 @@ def problem(verdict: Verdict) -> str:
 
 
 def junit(verdicts: Sequence[Verdict]) -> str:
-    """Format verdicts as JUnit XML: a suite per chapter, a case per check."""
+    """Format verdicts as JUnit XML: a suite per verdict, a case per check, and an error for a `problem`."""
     suites = ElementTree.Element("testsuites")
     for verdict in verdicts:
         why = problem(verdict)
@@ -97,45 +97,45 @@ def _xml_safe(text: str) -> str:
 
 def gradescope(
     verdicts: Sequence[Verdict],
-    by_hand: Mapping[Key, float] = {},
-    why: str = "",
-    most: Mapping[Key, int] = {},
+    teacher_points: Mapping[Key, float] = {},
+    message: str = "",
+    max_points: Mapping[Key, int] = {},
 ) -> str:
-    """Format verdicts as Gradescope's results.json: one point per check, and fewer if a main check fails.
+    """Format verdicts as Gradescope's results.json, with `message` for the student at the top.
 
-    `by_hand` has the points that a teacher gave, by exercise. They replace the checks' points.
-    `why` is a message to the student about that.
-    `most` has the top score of each graded exercise, so that one without a verdict shows as missing.
-    Raises KvlabError if the grader failed. With zero points for that, Gradescope would show a grade.
+    `teacher_points` replace the checks' points for those exercises. `max_points` has the top score of
+    exercises without a verdict: each shows as missing, unless it has teacher's points.
+    Raises KvlabError if the grader failed, so that the student doesn't get 0 points for that.
     """
     tests: list[dict[str, object]] = []
     for verdict in verdicts:
         if not verdict.is_grade:
             why = verdict.ours or verdict.accident
             raise KvlabError(f"no points for {label(verdict.chapter)}, because the grader failed: {why}")
-        if verdict.chapter in by_hand:
+        if verdict.chapter in teacher_points:
             tests += map(_without_points, _gradescope_tests(verdict))
         else:
             tests += _gradescope_tests(verdict)
     checked = {verdict.chapter: verdict.points for verdict in verdicts}
-    limits = {key: {"max_score": points} for key, points in {**most, **checked}.items()}
-    for key, points in by_hand.items():
+    limits = {key: {"max_score": points} for key, points in {**max_points, **checked}.items()}
+    for key, points in teacher_points.items():
         tests.append({"name": f"{key}: points from your teacher", "score": points, **limits.get(key, {})})
-    for key in most:
-        if key not in checked and key not in by_hand:
+    for key in max_points:
+        if key not in checked and key not in teacher_points:
             tests.append({"name": f"{key}: the file", "score": 0, **limits[key], "output": "It's missing."})
-    said = [why] if why else []
-    cut = [one for one in verdicts if one.score < one.count and one.chapter not in by_hand]
+    said = [message] if message else []
+    cut = [one for one in verdicts if one.score < one.count and one.chapter not in teacher_points]
     if unrepaired := [one.chapter for one in cut if one.like_starter]:
         said.append(f"The starter of {listed(map(label, unrepaired))} passes the same checks: no point yet.")
     if fewer := [one.chapter for one in cut if not one.like_starter]:
         names = listed(map(label, fewer))
         said.append(f"The main idea of {names} is missing, so it gets less than half of the points.")
-    if not verdicts and not by_hand:
+    if not verdicts and not teacher_points:
         said.append("There is no file to check in this submission.")
-    score = round(sum(by_hand.values()), 6) + sum(one.score for one in verdicts if one.chapter not in by_hand)
+    earned = sum(one.score for one in verdicts if one.chapter not in teacher_points)
+    score = round(sum(teacher_points.values()), 6) + earned
     # Without a score, Gradescope adds up the tests.
-    total = {"score": score, "output": "\n".join(said)} if said or by_hand else {}
+    total = {"score": score, "output": "\n".join(said)} if said or teacher_points else {}
     results = {
         **total,
         "output_format": "text",  # otherwise, Gradescope reads this one output as HTML
@@ -147,7 +147,7 @@ def gradescope(
 
 
 def _gradescope_tests(verdict: Verdict) -> Iterator[dict[str, object]]:
-    """Yield a Gradescope test for each check, after one for a problem that stopped the checks, if any.
+    """Yield a Gradescope test for each check. If the verdict has a `problem`, a test for that comes first.
 
     If the score is capped, the first checks that pass get the points.
     """
@@ -171,7 +171,7 @@ def _gradescope_tests(verdict: Verdict) -> Iterator[dict[str, object]]:
 
 
 def _without_points(test: dict[str, object]) -> dict[str, object]:
-    """Return a Gradescope test with its points removed, because a teacher has graded by hand."""
+    """Return a Gradescope test as worth 0 of 0 points. If it passed, its output says only that."""
     is_passed = test.get("status") == "passed"
     return test | {
         "score": 0,

@@ -73,7 +73,8 @@ def main(settings_file: str, folder: str, results: str) -> None:
     text = "\n".join([*notes, *(line for verdict in verdicts for line in [*report(verdict), ""])])
     print(text)
     if settings.service == "gradescope":
-        Path(results).write_text(verdict_json.gradescope(verdicts, why="\n".join(notes)), encoding="utf-8")
+        results_json = verdict_json.gradescope(verdicts, message="\n".join(notes))
+        Path(results).write_text(results_json, encoding="utf-8")
         return
     most = sum(verdict.points for verdict in verdicts)
     points = f"{sum(verdict.score for verdict in verdicts)} of {most} points"

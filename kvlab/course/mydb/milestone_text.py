@@ -21,7 +21,7 @@ def required(verdict: Verdict) -> list[MilestoneResult]:
 
 
 def current_milestone(verdict: Verdict) -> Milestone | None:
-    """Return the first milestone that doesn't pass, even if optional. None if all pass, or it didn't run."""
+    """Return the first milestone that doesn't pass, even if optional. None if it was skipped or all pass."""
     current = verdict.progress.current
     if current is None or current.outcome is CheckOutcome.NOT_TRIED:
         return None
@@ -29,7 +29,7 @@ def current_milestone(verdict: Verdict) -> Milestone | None:
 
 
 def shows_task(verdict: Verdict) -> bool:
-    """Return whether to show the first failing milestone's task instead of its failure: it isn't begun."""
+    """Return whether to show a required milestone's task, not its failure, as the reader hasn't begun it."""
     current = verdict.progress.current
     if current is None or not current.check or current.outcome is CheckOutcome.OURS:
         return False
@@ -55,9 +55,9 @@ def progress_bar(verdict: Verdict) -> str:
 
 
 def report_heading(verdict: Verdict) -> str:
-    """Return the line above a failure's report: the milestone's rule, and whether it has passed before.
+    """Return the line above a failure's report, or "" if there is nothing to say.
 
-    "" if no milestone fails, or if the line would only repeat the report.
+    It says if the failing milestone has passed before, and gives its rule unless the report does.
     """
     current, first = verdict.progress.current, verdict.first
     if current is None or first is None or first.failure is None:
@@ -96,7 +96,10 @@ def task_lines(milestone: Milestone, label: str, columns: int) -> Iterator[tuple
 
 
 def next_lines(verdict: Verdict, columns: int) -> Iterator[tuple[str, str]]:
-    """Yield (line, color) pairs: the last passed milestone, the next one's task, and how that fails now."""
+    """Yield (line, color) pairs: the last passed milestone, the next one's task, and how that fails now.
+
+    If all checks pass, show only the optional milestone, with its measurement if it has one.
+    """
     if (milestone := current_milestone(verdict)) is None:
         return
     result = verdict.progress.optional if verdict.passed else verdict.first

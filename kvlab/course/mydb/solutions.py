@@ -70,7 +70,7 @@ def _read_source_lines() -> list[_SourceLine]:
     return lines
 
 
-def _parse_step_and_milestone(margin: str, default: float) -> tuple[int, float]:
+def _parse_step_and_milestone(text: str, default: float) -> tuple[int, float]:
     """Parse "6.3" as (6, 3), which is a step and a milestone, and "6" as (6, `default`)."""
-    step, _, milestone = margin.partition(".")
+    step, _, milestone = text.partition(".")
     return int(step), int(milestone) if milestone else default

@@ -73,6 +73,7 @@ class MydbStep(DesignExercise, frozen=True, kw_only=True):
 
     @property
     def solution_file(self) -> Path:
+        """Return the file with the reference solution at the end of this step."""
         return example(SOLUTION_NAMES[self.number])
 
     @property
@@ -95,7 +96,7 @@ class MydbStep(DesignExercise, frozen=True, kw_only=True):
         return [*super().milestone_hints(name), code_hint]
 
     def check_of(self, milestone: Milestone) -> StepCheck:
-        """Return the check that a milestone belongs to, or a nameless stand-in for an optional milestone."""
+        """Return the milestone's check. An optional milestone gets one named "", with its own rule."""
         if not milestone.check:
             return StepCheck("", milestone.rule)
         return self.checks[self.check_names.index(milestone.check)]
@@ -113,9 +114,9 @@ class MydbStep(DesignExercise, frozen=True, kw_only=True):
         return [part for name in self.check_names if name in only for part in parts if part.check == name]
 
     def _parts_of(self, milestone: Milestone) -> Iterator[Part]:
-        """Yield a milestone's units of work, each of which can run on its own.
+        """Yield the parts of a milestone, each of which can run on its own.
 
-        There is one for each seed of the fuzzer, or for each earlier milestone that it repeats, or just one.
+        A fuzzed milestone has one per seed, EARLIER has one per repeated milestone, and any other has one.
         """
         from kvlab.fuzz.search import runs_per_seed
 
@@ -156,9 +157,10 @@ class MydbStep(DesignExercise, frozen=True, kw_only=True):
             check_run.demo = harness.first_run
 
     def stage_to_check(self, declared: Stage, piece: Path) -> Stage:
-        """Return what the design declares about itself, without features that this step doesn't check.
+        """Return `declared` without the features "conditions" and, unless this step checks it, "deletes".
 
-        Unlike other exercises, it raises nothing if a required feature is missing. `piece` isn't used.
+        Before the ring's chapter, a design that doesn't place its keys counts as having them on all nodes.
+        It never raises for a missing feature, and ignores `piece`.
         """
         not_asked = ("conditions",) if self.deletes else ("deletes", "conditions")
         stage = replace(declared, features=tuple(one for one in declared.features if one not in not_asked))

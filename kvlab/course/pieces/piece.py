@@ -67,6 +67,7 @@ class Piece(Exercise, msgspec.Struct, frozen=True, forbid_unknown_fields=True, k
 
     @property
     def build_chapter(self) -> int:
+        """Return the number of this piece's chapter."""
         return self.number
 
     @property
@@ -88,6 +89,7 @@ class Piece(Exercise, msgspec.Struct, frozen=True, forbid_unknown_fields=True, k
 
     @property
     def solution_file(self) -> Path:
+        """Return the path of the chapter's solution.py."""
         return self.file("solution.py")
 
     @property
@@ -135,18 +137,15 @@ class Piece(Exercise, msgspec.Struct, frozen=True, forbid_unknown_fields=True, k
 
     @cached_property
     def required_names(self) -> frozenset[str]:
-        """Return the names of all functions and classes in the starter."""
+        """Return the names of the starter's top-level functions and classes."""
         return frozenset(re.findall(r"^(?:class|def|async def) (\w+)", self.starter_text, re.MULTILINE))
 
     def runs_in(self, stage: int) -> bool:
-        """Return whether kvlab's database uses this piece at `stage`: its version after that chapter."""
+        """Return whether kvlab's database, as it is after chapter number `stage`, uses this piece."""
         return self.number <= stage <= (self.last_stage or stage)
 
     def file(self, name: str) -> Path:
-        """Return the path of a file that kvlab ships for this chapter, such as "solution.py".
-
-        Look in the chapter's folder, then in its subfolder piece/. If neither has it, return the former path.
-        """
+        """Return the path of the chapter's file `name`: in its folder, unless only its piece/ has it."""
         on_top, of_piece = self.folder / name, self.folder / PIECE_FOLDER / name
         return of_piece if not on_top.exists() and of_piece.exists() else on_top
 
@@ -154,7 +153,7 @@ class Piece(Exercise, msgspec.Struct, frozen=True, forbid_unknown_fields=True, k
     def wrong_folder(self) -> Path:
         """Return the folder with deliberately wrong solutions, which only a clone of the repository has.
 
-        Up to 0.8.0, that was the chapter's wrong/. It's still used if it has Python files.
+        It's the chapter's wrong/ if that has Python files, and else one in tests/chapters/wrong_answers/.
         """
         own = self.folder / "wrong"
         if any(own.glob("*.py")):  # after a `git pull`, the folder may be left with only its __pycache__

@@ -33,7 +33,7 @@ def run_milestone(harness: Harness, step: int, name: str) -> None:
 
 
 def repeat_milestone(harness: Harness, step: int, milestone: Milestone) -> None:
-    """Check a milestone of the earlier step with this number. Raises CheckFailed, which names that step."""
+    """Run an earlier step's milestone, and drop its measurement. A CheckFailed names that step."""
     try:
         run_milestone(harness, step, milestone.name)
     except CheckFailed as failure:
@@ -43,9 +43,10 @@ def repeat_milestone(harness: Harness, step: int, milestone: Milestone) -> None:
 
 
 def run_fuzzer(harness: Harness, check: CheckSpec, index: int) -> None:
-    """Fuzz the design under the check's faults, with the check's seed number `index`.
+    """Fuzz the design under the check's faults, with the seed at position `index` in the check's seeds.
 
-    Raises CheckFailed if a run breaks a promised guarantee, or if no run of any seed can decide one.
+    Raises CheckFailed if a run breaks a guarantee. If this seed's runs can't tell whether a guarantee
+    holds, try all seeds, and raise CheckFailed if those can't tell either.
     """
     if harness.requirements.has_siblings:
         clocks.require_contexts(harness)
