@@ -39,9 +39,9 @@ def save(workspace: Workspace, exercise: Exercise, verdict: Verdict) -> None:
 
 
 def save_early(workspace: Workspace, exercise: Exercise, status: CheckStatus, text: str) -> None:
-    """Save a checkpoint while the checks of the code `text` still run, because a new edit may end them.
+    """Save a checkpoint for the code `text` before its checks end, because a new edit may cancel them.
 
-    Do so only if `status` has a verdict already, or shows that the step's new milestones have all passed.
+    Do so only if `status` has a valid grade, or all milestones that this exercise adds have newly passed.
     """
     if status.verdict is not None:
         if status.verdict.is_grade:

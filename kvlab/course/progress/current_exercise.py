@@ -18,7 +18,11 @@ from kvlab.course.workspace import Workspace, project_in
 
 
 def resolved(typed: Key) -> Key:
-    """Return the path of the teacher's project that the reader `typed` by name. Return other keys as is."""
+    """Return a key for `find_exercise`, from the name or number that the reader has `typed`.
+
+    The name of a teacher's project in the reader's workspace, such as "seats", becomes the path of its
+    project file. Anything else is unchanged, as is a name that kvlab's own projects or steps have.
+    """
     name = str(typed).lower().replace("_", "-")
     is_file = name.endswith(PROJECT_ENDING) and Path(str(typed)).is_file()
     if is_file or name.isdecimal() or name in (*PROJECTS, *MYDB_STEPS):
@@ -32,7 +36,10 @@ def resolved(typed: Key) -> Key:
 
 
 def chosen(workspace: Workspace, typed: Key | None) -> Exercise:
-    """Return the exercise whose key the reader `typed`, or with None the one that they are working on."""
+    """Return the exercise whose key the reader `typed`, or with None the one that they are working on.
+
+    That is the working directory's, unless it's a piece that passes. Else their progress and edits decide.
+    """
     if typed is not None:
         return find_exercise(resolved(typed))
     here = _exercise_of_current_folder(workspace)
@@ -47,10 +54,11 @@ def chosen(workspace: Workspace, typed: Key | None) -> Exercise:
 
 
 def _current_mydb_exercise(workspace: Workspace, last_edited: Exercise | None, position: Way) -> Exercise:
-    """Return the exercise to work on, for a reader who builds their own database (mydb).
+    """Return the exercise to work on, for a reader on the mydb track. The first that applies:
 
-    That is `last_edited`, unless it's None, or a chapter's coding exercise that passes. Then it's the first
-    unfinished one from the reader's `position` in the course on. If all pass, it's `last_edited` or the last.
+    1. `last_edited`, unless it's a piece or a step of mydb that passes.
+    2. The first unfinished "Build" exercise at or after `position` in the course.
+    3. `last_edited`, or with None the last required step of mydb.
     """
     done = workspace.done()
     if last_edited is not None:
@@ -67,7 +75,8 @@ def _current_mydb_exercise(workspace: Workspace, last_edited: Exercise | None, p
 def _is_side_work(workspace: Workspace, exercise: Exercise) -> bool:
     """Return whether editing this exercise leaves the reader's current step in the course as it is.
 
-    That holds for a project, code that had passed, and unfinished code of the track that they didn't choose.
+    True for a project, and for code whose pass is outdated. True for never-passed code of the other track,
+    if it was edited after the current step's file.
     """
     stop = stop_of(exercise.key, "build", {})
     if stop is None or exercise.key in workspace.changed():
@@ -118,7 +127,7 @@ def current(workspace: Workspace) -> int:
 
 
 def next_after(workspace: Workspace, number: int) -> int | None:
-    """Return the next chapter after `number` whose piece doesn't pass, wrapping around. None: no other."""
+    """Return the next other chapter whose piece doesn't pass, wrapping around, or None if all do."""
     done = workspace.done()
     later = sorted(workspace.course(), key=lambda other: (other <= number, other))
     return next((other for other in later if other != number and (other, "build") not in done), None)

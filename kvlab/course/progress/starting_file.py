@@ -28,19 +28,19 @@ BACKUP = "backup="
 
 
 def begin(workspace: Workspace, exercise: Exercise) -> bool:
-    """Create the files of a step of mydb, if needed. Return whether the reader sees its code the first time.
+    """Prepare a step of mydb. Return whether the reader sees the code in its file for the first time.
 
-    An unedited copy is replaced if the previous step has since passed with other code. For other exercises,
-    do nothing and return False. Raises UserError or OSError.
+    Write the file if it's missing or `_is_stale_copy`. For any other kind of exercise, do nothing and
+    return False. Raises UserError or OSError.
     """
     if not exercise.starts_as_copy:
         return False
     workspace.keep_track()
     (folder := workspace.chapter_folder(exercise)).mkdir(parents=True, exist_ok=True)
     with locked(folder):
-        is_new = not (folder / exercise.piece).exists() or _was_copied_too_early(workspace, exercise)
+        is_new = not (folder / exercise.piece).exists() or _is_stale_copy(workspace, exercise)
         if is_new:
-            _copy_starting_file(workspace, exercise, use_starter=False, is_automatic=True)
+            _copy_starting_file(workspace, exercise, use_starter=False, mention_backup=True)
         elif _came_with_the_workspace(workspace, exercise):
             workspace.note(exercise.key, FROM, f"{OURS} {workspace.version(exercise)}")
             return True
@@ -82,10 +82,7 @@ def origin(workspace: Workspace, exercise: Exercise) -> str:
 
 
 def earlier_text(workspace: Workspace | None, exercise: Exercise) -> str:
-    """Return the code that this step of mydb builds on: kvlab's starter, or the reader's previous file.
-
-    Return "" if there is none, or the exercise is no step of mydb.
-    """
+    """Return the code that a step of mydb builds on: our starter or the reader's previous file. Else ""."""
     if workspace is None or not exercise.starts_as_copy:
         return ""
     if OURS in _origin_words(workspace, exercise):
@@ -118,8 +115,11 @@ def _came_with_the_workspace(workspace: Workspace, exercise: Exercise) -> bool:
     return is_first and not _origin_words(workspace, exercise) and not workspace.has_begun(exercise)
 
 
-def _was_copied_too_early(workspace: Workspace, exercise: Exercise) -> bool:
-    """Return whether this step's file is an unedited copy, and the step before now passes with other code."""
+def _is_stale_copy(workspace: Workspace, exercise: Exercise) -> bool:
+    """Return whether this step's file is an unedited copy, and the step before now passes with other code.
+
+    False if the reader chose kvlab's starter for this step, or if this step has ever passed.
+    """
     words, before = _origin_words(workspace, exercise), exercise.previous
     if before is None or not words or CHOSEN in words or (exercise.key, "build") in workspace.noted():
         return False
@@ -130,12 +130,13 @@ def _was_copied_too_early(workspace: Workspace, exercise: Exercise) -> bool:
 
 
 def _copy_starting_file(
-    workspace: Workspace, exercise: Exercise, *, use_starter: bool, is_automatic: bool = False
+    workspace: Workspace, exercise: Exercise, *, use_starter: bool, mention_backup: bool = False
 ) -> Path | None:
-    """Write a step's file, and save its origin in the progress file. Return the old file's backup or None.
+    """Start a step afresh from the reader's previous file. Return the old file's backup, or None.
 
-    Copy the reader's previous file, or kvlab's starter if they have none or `use_starter` is set.
-    `is_automatic`: the reader didn't ask for this, so the origin names the backup if they had edited it.
+    Use kvlab's starter if they have no such file, or with `use_starter`. Also update the step's other files,
+    delete its checkpoint, and save the file's origin in the progress file.
+    With `mention_backup`, `origin` will name the backup if the reader had changed the old file.
     """
     target = workspace.chapter_folder(exercise) / exercise.piece
     if not use_starter and (before := readers_previous_step(workspace, exercise)):
@@ -147,7 +148,7 @@ def _copy_starting_file(
     kept = target.rename(free_name(target)) if target.exists() else None
     if (
         kept
-        and is_automatic
+        and mention_backup
         and not names_text(" ".join(_origin_words(workspace, exercise)), read_text(kept))
     ):
         source += f" {BACKUP}{kept.name}"

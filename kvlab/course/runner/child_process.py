@@ -102,8 +102,7 @@ class GraderProcess:
         """Send a job to the process, wait until it exits, and return its output. Call this only once.
 
         `report` gets status updates, in another thread. A timeout or a crash shows in the output's exit code.
-        The job goes in through stdin, because `ps` would show the seed. It contains a new secret each time.
-        Only the grader knows it, so a line without it isn't a verdict.
+        The job gets a new secret, and only answers with that count. It goes through stdin, hidden from `ps`.
         """
         self._used = True
         with self._stderr as stderr, tempfile.TemporaryDirectory(prefix="kvlab-check-") as folder:
@@ -215,9 +214,9 @@ def check_piece(
 
 
 def _unfinished_verdict(exercise: Exercise, empty: Verdict, output: GraderOutput, limit_s: float) -> Verdict:
-    """Return `empty`, a verdict without results, with the reason why the grader ended before it wrote one.
+    """Return the verdict for a grader that ended without one: `empty`, with the cause as its `problem`.
 
-    That is the reader's code, or the machine. Raises KvlabError if it's a bug of the grader.
+    If the machine may be the cause, it counts as no grade. Raises KvlabError if the grader has a bug.
     """
     if -output.code in _FROM_OUTSIDE:
         name = signal.Signals(-output.code).name

@@ -74,10 +74,7 @@ def milestone_to_help_with(verdict: Verdict) -> Milestone:
 
 
 def _functions_by_check(exercise: Piece) -> dict[str, list[str]]:
-    """Return {check name: names of the functions that it tests}, from the `@about` decorators.
-
-    A method's name has no class: `judge` for Membership.judge.
-    """
+    """Return {check name: the functions in its `@about` decorator}. A method is named without its class."""
     return {
         check.name: [
             ast.literal_eval(function).rpartition(".")[2]

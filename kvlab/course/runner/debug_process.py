@@ -57,10 +57,7 @@ def debug_design(exercise: Exercise, verdict: Verdict) -> None:
 
 
 def main(exercise_key: str, verdict_file: str) -> None:
-    """Debug the verdict in this JSON file, and exit. This is the entry point of the debugger's process.
-
-    `exercise_key` is the exercise's name, or the path of a teacher's project.
-    """
+    """Debug the verdict in this JSON file, and exit. `exercise_key` may be a teacher's project's path."""
     signal.signal(signal.SIGINT, signal.SIG_DFL)  # outside the prompt, Ctrl-C ends any loop at once
     sys.unraisablehook = lambda _: None  # after a simulation, unfinished coroutines are normal
     with suppress(Quit):

@@ -75,8 +75,8 @@ def check_in_process(
 ) -> Verdict:
     """Check a piece or a design in this process, and return its verdict.
 
-    For a design, `on_answer` gets status updates. `known` has cached results of parts of checks, to reuse.
-    Unless it's None, `on_answer` also gets each result that is worth caching.
+    Only a design uses the last two arguments. `on_answer` gets its status updates. With `known`, the cached
+    results to reuse, `on_answer` also gets each result that is worth caching.
     """
     if isinstance(exercise, Piece):
         return PieceChecker(exercise, piece, options).verdict()

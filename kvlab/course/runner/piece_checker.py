@@ -132,6 +132,7 @@ class PieceChecker:
     def check(self, module: ModuleType) -> None:
         """Run the selected checks on the loaded piece `module`, and append the results to `self.checks`.
 
+        If all failures were excused (see `_run_and_isolate`), the first one counts after all.
         Set `self.broken` if the file of the checks can't be loaded, or lacks a selected check.
         """
         try:
@@ -157,9 +158,10 @@ class PieceChecker:
             self.checks = [first if done.name == first.name else done for done in self.checks]
 
     def _run_and_isolate(self, name: str, check: Callable[[], object], module: ModuleType) -> Check:
-        """Run a check and return its result. It passes if only functions that it doesn't test fail it.
+        """Run a check and return its result. Excuse a failure that comes from functions it doesn't test.
 
-        To find out, rerun it with the reference solution for those functions, unless `options.only` is set.
+        An excused check passes with the reference solution for those functions. It's returned as a pass,
+        and its failure goes to `self.excused`. With `options.only`, nothing is excused.
         """
         about = substitute_solution.functions(self.exercise, getattr(check, "about", ()))
         call_log.setup.known_wrong = not self.options.only and not self.wrong.isdisjoint(about)
@@ -175,10 +177,7 @@ class PieceChecker:
         return done
 
     def passes_with_only(self, name: str, kept: Collection[str]) -> bool:
-        """Return whether the check `name` passes with only the functions `kept` of the reader's piece.
-
-        The reference solution replaces the other functions.
-        """
+        """Return whether check `name` passes with the reference solution for all functions but `kept`."""
         ours = tuple(one for one in substitute_solution.functions(self.exercise) if one not in kept)
 
         def check() -> None:
@@ -254,7 +253,11 @@ class PieceChecker:
         return replace(failure, likely=uncalled(self.text, module) or failure.likely)
 
     def _without_doubtful_guess(self, name: str, check: Callable[[], object], failure: Failure) -> Failure:
-        """Return the failure of check `name` without its likely cause, unless the symptom is known to fit."""
+        """Return the failure of check `name`, with its likely cause removed unless we can trust that.
+
+        We can if a known wrong answer fails alike, the inputs aren't random, and no earlier check found
+        a mistake. With `options.only`, earlier checks don't matter.
+        """
         # The examples of hypothesis and of the fuzzer change with their versions, so no list can have them.
         if hypothesis_setup.is_property(check) or failure.kind is CallLogKind.OPERATIONS:
             return replace(failure, likely="", symptom="")
@@ -326,9 +329,9 @@ class PieceChecker:
 
 
 def _with_guess(failure: Failure, guess: str, raised: type[BaseException] | None = None) -> Failure:
-    """Return the failure with `guess` as its likely cause, and with the symptom to verify that by.
+    """Return the failure with `guess` as its likely cause, and a `symptom`: one line on what went wrong.
 
-    Leave it as it is if it has a cause, or no symptom. `raised` is the type of the piece's exception, if any.
+    Change nothing if it has a cause, or the guess or symptom is "". `raised`: the piece's exception type.
     """
     if failure.likely or not guess or not (symptom := symptom_matching.symptom(failure, raised)):
         return failure

@@ -48,9 +48,9 @@ class DesignChecker:
     """Gets each result that a later check can reuse, after the name of its part."""
 
     def __post_init__(self) -> None:
-        """List the parts of the checks to run, and import their code. If restricted, snapshot it.
+        """List the parts of the checks (units that can run alone), and import their code.
 
-        A part is a unit of a check that can run alone. The snapshot reveals a design that replaces that code.
+        With `options.restricted`, take a snapshot of that code, to detect a design that replaces it.
         """
         self.parts = self.exercise.check_parts(self.options.only or None)
         self._groups = [[*group] for _, group in groupby(self.parts, lambda part: part.group)]
@@ -109,7 +109,7 @@ class DesignChecker:
 
     @contextlib.contextmanager
     def _restricted(self) -> Iterator[None]:
-        """In a `with` block, hide new saves of the design. If restricted, also apply restrictions.py."""
+        """In a `with` block, read the design from a fixed copy, and apply `options.restricted`."""
         watched = restrictions.around(self.piece) if self.options.restricted else contextlib.nullcontext()
         with pinned(filter(Path.is_file, [self.piece])), watched:
             yield
@@ -146,7 +146,7 @@ class DesignChecker:
     def _remaining_parts(self) -> list[Part]:
         """Return the parts of the checks that the verdict still needs, in order.
 
-        A failure drops the rest of its check and the optional parts, or all parts if the run stops there.
+        After a failure, that is none, or with `_continues_after_failure` the other checks' required parts.
         """
         failed = {part.check for part, result in self._counted.items() if not result.passed}
         if failed and not self._continues_after_failure:
@@ -240,10 +240,7 @@ def _activity_of(executor: Executor, part: Part) -> Activity:
 
 
 def _is_like_starter(exercise: DesignExercise, verdict: Verdict) -> bool:
-    """Return whether the exercise has a starter that passes each check that this file has passed.
-
-    So a comment or a needless line earns as little as the starter itself.
-    """
+    """Return whether the exercise has a starter that passes all checks that passed in `verdict`."""
     starter = exercise.starter_file
     if starter is None:
         return False

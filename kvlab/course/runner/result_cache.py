@@ -58,15 +58,12 @@ class ResultCache:
 
     @property
     def parts(self) -> PartResults:
-        """Return the cached result of each part of a check. They may be for an older text of the file.
-
-        The grader decides which are still valid.
-        """
+        """Return each check part's cached result, maybe of older code. The grader picks the valid ones."""
         return self._entry.parts
 
     @property
     def _caches_verdict(self) -> bool:
-        """Return whether the options ask for the one cached verdict: all checks up to the first failure."""
+        """Return whether this run's verdict is cached: it tries all checks, and stops at a failure."""
         return self._options.run_optional and not (self._options.run_all or self._options.only)
 
     def verdict(self) -> Verdict | None:

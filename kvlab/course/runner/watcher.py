@@ -42,7 +42,10 @@ LOOK_S = 0.015
 
 
 def interactive_options(workspace: Workspace | None, exercise: Exercise) -> CheckOptions:
-    """Return the options for a reader who waits: stop at the first failure, use all cores and the cache."""
+    """Return the options for a fast check: stop at the first failure, use several cores and the cache.
+
+    For a step of mydb, they also have its checkpoint and the code that it builds on, read from `workspace`.
+    """
     return CheckOptions(
         run_all=False,
         previous_text=earlier_text(workspace, exercise),
@@ -93,9 +96,9 @@ class FileWatcher:
     ) -> Verdict | None:
         """Check the file in a grader's process, save the reader's progress, and return the verdict.
 
-        `whole`: go on after the first failure, and explain each one well. `report` gets the status of a
-        design's checks. They take long, so new code ends them.
+        `whole`: go on after the first failure. `report` gets the status of a design's checks.
         Return None if the file is missing, it was saved again in the meantime, or the watcher was closed.
+        Saving other code also ends a design's checks early.
         Raises KvlabError if the grader has a bug, and OSError if the progress can't be saved.
         """
         state = self.checked_state = self._saves.take()
@@ -145,9 +148,9 @@ class FileWatcher:
             checkpoints.save(self._progress_workspace, self.exercise, verdict)
 
     def _is_still_useful(self, status: CheckStatus, checked_text: str) -> bool:
-        """Return whether the running check of `checked_text` may go on, although the file was saved again.
+        """Return whether the grader may go on with `checked_text`, although the file was saved again.
 
-        It may in a long search, if only the layout changed. Then the new save becomes `checked_state`.
+        True if `_is_searching`, and only the layout differs. Then set `checked_state` to the new save.
         """
         if not _is_searching(status):  # a single run or a trace may have to be repeated anyway
             return False
@@ -188,10 +191,7 @@ class PieceWatcher(FileWatcher):
 
 
 def _is_searching(status: CheckStatus) -> bool:
-    """Return whether the grader is in a long search for a failure, or is shrinking a random one.
-
-    The result of either stays valid if the file's line numbers change.
-    """
+    """Return whether the grader searches at length or shrinks a failure, and line numbers don't matter."""
     if status.verdict is None or (first := status.verdict.first) is None:
         return status.runs > 1
     found = first.failure and first.failure.counterexample
