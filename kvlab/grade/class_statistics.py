@@ -10,7 +10,7 @@ import msgspec
 
 from kvlab.course.engine.counterexample_text import counterexample_lines
 from kvlab.course.exercise_interface import Exercise
-from kvlab.course.mydb.step import MydbStep
+from kvlab.course.mydb.step import MydbStep, mydb
 from kvlab.course.mydb.task import EARLIER
 from kvlab.course.verdict import Check, CheckOutcome, Failure, Verdict
 from kvlab.course.verdict_text import ROWS, Line
@@ -150,9 +150,9 @@ def _topic(of: Exercise, check: Check) -> Topic:
     if not isinstance(of, MydbStep):
         return Topic(0, check.name, check.rule, is_crash)
     found = check.failure and check.failure.counterexample
-    for chapter, earlier in of.earlier:
+    for step, earlier in of.earlier:
         if found and check.name == EARLIER and found.check.startswith(earlier.rule):
-            return Topic(chapter, earlier.check, earlier.rule, is_crash)
+            return Topic(mydb(step).chapter, earlier.check, earlier.rule, is_crash)
     rule = of.milestone(check.milestone).rule if check.milestone else check.rule
     return Topic(of.chapter, check.name, rule, is_crash)
 

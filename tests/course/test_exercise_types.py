@@ -2,21 +2,26 @@
 
 import ast
 import json
+import math
 import re
 from pathlib import Path
 
 import msgspec
 import pytest
+from msgspec.structs import replace
 
 from kvlab.course.catalog import exercises, find_exercise, label
+from kvlab.course.engine.run_checks import run_checks
 from kvlab.course.exercise_interface import Exercise
 from kvlab.course.finale import final_fuzz
-from kvlab.course.mydb.registry import STEPS
+from kvlab.course.mydb.registry import GROWS, OPTIONAL_STEPS, STEPS
 from kvlab.course.mydb.step import MydbStep
+from kvlab.course.mydb.task import EARLIER
 from kvlab.course.pieces.piece import Piece
 from kvlab.course.projects.project import Case, Project
 from kvlab.course.verdict import BaseVerdict, decode_verdict
 from kvlab.course.verdict_json import as_json
+from tests.mydb.edits import edited
 
 ROOT = Path(__file__).parents[2]
 COURSE = ROOT / "kvlab" / "course"
@@ -57,6 +62,22 @@ def test_each_step_begins_with_our_solution_of_the_step_before():
     assert first.previous is None
     assert [step.previous for step in later] == [first, *later[:-1]]
     assert [step.starter_file for step in later] == [step.previous.solution_file for step in later]
+
+
+@pytest.mark.parametrize("name", OPTIONAL_STEPS)
+def test_later_steps_repeat_the_checks_of_an_optional_step(name):
+    step = find_exercise(name)
+    own = [check for check in step.checks if check.trial != "random" and check.name != EARLIER]
+    assert {check.until for check in own} == {math.inf}, "give each of its checks `until = inf`"
+
+
+@pytest.mark.long
+def test_repeated_check_of_an_optional_step_names_that_step(tmp_path):
+    grows = find_exercise(GROWS)
+    repeated = (grows.number, grows.milestone("says_whether_it_existed"))
+    piece = edited(grows.number, {"return bool(values)": "return True"}, tmp_path)
+    (check,) = run_checks(replace(grows, earlier=(repeated,)), piece, only=[EARLIER], shrinks=False)
+    assert check.failure.counterexample.check == f"{repeated[1].rule} (In a check of mydb-grows.)"
 
 
 @pytest.mark.parametrize("name", final_fuzz.STEPS)

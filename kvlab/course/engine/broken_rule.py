@@ -23,13 +23,13 @@ def with_broken_rule(
     `.check` is `check_rule`, or the rule of an earlier chapter's check if that one failed.
     """
     violation = found.violation  # a replay may have made it more exact than the failure's
-    chapter, check = failure.earlier_check or (0, check_rule)
+    source, check = failure.earlier_check or ("", check_rule)
     is_its_own = isinstance(violation, (*failure.rule_forbids, *suite.always_forbidden))
     rule = check if is_its_own else _general_rule(suite, violation)
     if not rule and isinstance(violation, v.NoAnswer) and violation.request != "get":
         # The check's sentence may speak only of reads.
         found = replace(found, headline=f"{found.headline} This check needs an ok.")
-    origin = f" (In a check of chapter {chapter}.)" if chapter else ""
+    origin = f" (In a check of {source}.)" if source else ""
     return replace(found, rule=rule and rule + origin, check=check + origin)
 
 

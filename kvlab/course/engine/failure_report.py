@@ -50,7 +50,7 @@ def report_failure(
     line = violation.line if isinstance(violation, v.Crash) else 0
     has_a_run = bool(commands or line) and not isinstance(violation, v.Unchecked)
     scenario = [lines[0], str(Say(f"Watch for this: {' '.join(words.got.split())}")), *lines[1:]]
-    earlier = "From chapter {}: {}".format(*failure.earlier_check) if failure.earlier_check else ""
+    earlier = "From {}: {}".format(*failure.earlier_check) if failure.earlier_check else ""
     why = f"{earlier} {failure.story}".strip()
     operations = violation.operations if isinstance(violation, v.BrokenPromise) else ()
     is_judged = failure.outcome not in (CheckOutcome.TO_DO, CheckOutcome.OURS)

@@ -69,8 +69,8 @@ class CheckFailed(Exception):
         self.rule_forbids: tuple[type[v.Violation], ...] = ()
         """The kinds of violation that certainly break the check's own rule."""
         self.is_in_a_side_condition = False
-        self.earlier_check: tuple[int, str] | None = None
-        """The chapter and the rule, if the check has run one of an earlier chapter."""
+        self.earlier_check: tuple[str, str] | None = None
+        """If a repeated check has failed: where it is from, such as "chapter 3", and its rule."""
         self.key: Key | None = None
         """The only key that the failure is about."""
         self.config: ClusterConfig | None = None

@@ -37,7 +37,8 @@ def repeat_milestone(harness: Harness, step: int, milestone: Milestone) -> None:
     try:
         run_milestone(harness, step, milestone.name)
     except CheckFailed as failure:
-        failure.earlier_check = step, milestone.rule
+        entry = STEPS[step - 1]
+        failure.earlier_check = entry.name if entry.is_optional else f"chapter {step}", milestone.rule
         raise
     harness.measurement = None  # only one that fails is news
 
