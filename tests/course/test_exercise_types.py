@@ -16,11 +16,12 @@ from kvlab.course.exercise_interface import Exercise
 from kvlab.course.finale import final_fuzz
 from kvlab.course.mydb.registry import GROWS, OPTIONAL_STEPS, STEPS
 from kvlab.course.mydb.step import MydbStep
-from kvlab.course.mydb.task import EARLIER
+from kvlab.course.mydb.task import EARLIER, read_task_file
 from kvlab.course.pieces.piece import Piece
 from kvlab.course.projects.project import Case, Project
 from kvlab.course.verdict import BaseVerdict, decode_verdict
 from kvlab.course.verdict_json import as_json
+from kvlab.errors import KvlabError
 from tests.mydb.edits import edited
 
 ROOT = Path(__file__).parents[2]
@@ -62,6 +63,27 @@ def test_each_step_begins_with_our_solution_of_the_step_before():
     assert first.previous is None
     assert [step.previous for step in later] == [first, *later[:-1]]
     assert [step.starter_file for step in later] == [step.previous.solution_file for step in later]
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "said"),
+    [
+        ('bad_day = "', 'bad_day = "no_', "there is no check no_"),
+        ('check = "', 'check = "no_', "there is no check no_"),
+        (
+            "[[checks]]",
+            '[[checks]]\nname = "more"\nrule = "R"\n[[checks]]',
+            "the check more has no milestone",
+        ),
+        ('title = "', 'title = "$NOPE ', "check_thresholds.py has no 'NOPE'"),
+        ('title = "', 'titel = "', "unknown field `titel`"),
+    ],
+)
+def test_mistake_in_the_task_of_a_step_is_named(old, new, said, tmp_path):
+    path = tmp_path / "mydb-new.toml"
+    path.write_text(find_exercise("mydb-1").path.read_text().replace(old, new, 1))
+    with pytest.raises(KvlabError, match=rf"mydb-new\.toml has a mistake: .*{said}"):
+        read_task_file(path)
 
 
 @pytest.mark.parametrize("name", OPTIONAL_STEPS)

@@ -12,6 +12,7 @@ import msgspec
 from kvlab.course.engine.requirements import CheckSpec, Promise
 from kvlab.course.exercise_interface import Milestone
 from kvlab.course.mydb import check_thresholds
+from kvlab.errors import KvlabError
 from kvlab.promises import Fault
 
 EARLIER = "keeps_earlier_promises"
@@ -47,8 +48,22 @@ class TaskFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     limits: str = ""
     """How far the checks go, where the letter doesn't say it."""
 
+    def __post_init__(self) -> None:
+        """Raise ValueError if a name refers to no check, or if a check has no milestone."""
+        checks = [check.name for check in self.checks]
+        used = [milestone.check for milestone in self.milestones if milestone.check]
+        if unknown := [name for name in (self.bad_day, *used) if name not in checks]:
+            raise ValueError(f"there is no check {unknown[0]}. The checks are {', '.join(checks)}")
+        if empty := [name for name in checks if name not in used]:
+            raise ValueError(f'the check {empty[0]} has no milestone. Add one with `check = "{empty[0]}"`')
+
 
 def read_task_file(path: Path) -> TaskFile:
-    """Parse a step's TOML file, after replacing each $NAME by its value in check_thresholds.py."""
-    text = Template(path.read_text(encoding="utf-8")).substitute(vars(check_thresholds))
-    return msgspec.convert(tomllib.loads(text), TaskFile)
+    """Read a step's file, with each $NAME from check_thresholds.py. Raises KvlabError for a mistake."""
+    try:
+        text = Template(path.read_text(encoding="utf-8")).substitute(vars(check_thresholds))
+        return msgspec.convert(tomllib.loads(text), TaskFile)
+    except KeyError as error:
+        raise KvlabError(f"{path} has a mistake: check_thresholds.py has no {error}") from error
+    except (ValueError, msgspec.ValidationError) as error:
+        raise KvlabError(f"{path} has a mistake: {error}") from error
