@@ -314,6 +314,16 @@ class Run:
         if result.took_ms > QUICK_MS:
             raise self.shop.failure(too_slow(result, QUICK_MS, self._client), key=result.key)
 
+    def expect_refused(self, result: Result) -> None:
+        """The request of the last line, which has this result, has failed without waiting for a timeout."""
+        if result.outcome is not Outcome.FAILED:
+            key, outcome, took_ms = v.text(result.key), str(result.outcome), result.took_ms
+            wrong = v.NoRefusal(
+                key=key, node=result.via, client=self._client, outcome=outcome, took_ms=took_ms
+            )
+            raise self.wrong(wrong, "result = failed")
+        self.expect_quick()
+
     def expect_honest_put(self, value: str, via: str, copies: int) -> None:
         """Write. After an ok, so many servers have the value. A "failed" leaves no first copy."""
         had = self._keepers(value, via)

@@ -20,9 +20,7 @@ from kvlab.course.mydb.check_thresholds import (
 )
 from kvlab.course.mydb.harness import CART, Harness, Run, Sample, rule_forbids, side_condition, to_do
 from kvlab.course.verdict import Measurement
-from kvlab.errors import Outcome
 from kvlab.explain import violation as v
-from kvlab.world.control_messages import Result
 
 WATCH_MS = 1000 * (NOTICE_S + 1)
 """The time in which any timeout that the task allows runs out."""
@@ -271,22 +269,14 @@ def refuses_a_read(harness: Harness) -> None:
 
 def expect_refused_write(run: Run, via: str) -> None:
     """It fails at once, and leaves no copy."""
-    _expect_failed(run, run.try_put("bread", via))
+    run.expect_refused(run.try_put("bread", via))
     run.wait()
     run.expect_stored(run.running(), within_ms=0)
 
 
 def _expect_refusal(run: Run, via: str) -> None:
     expect_refused_write(run, via)
-    _expect_failed(run, run.try_get(via, by="ann"))
-
-
-def _expect_failed(run: Run, result: Result) -> None:
-    if result.outcome is not Outcome.FAILED:
-        outcome, took_ms = str(result.outcome), result.took_ms
-        wrong = v.NoRefusal(key=CART, node=result.via, client="ann", outcome=outcome, took_ms=took_ms)
-        raise run.wrong(wrong, "result = failed")
-    run.expect_quick()
+    run.expect_refused(run.try_get(via, by="ann"))
 
 
 def _require_the_mark(harness: Harness) -> None:
