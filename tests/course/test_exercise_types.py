@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from kvlab.course.catalog import exercises, find_exercise, label
 from kvlab.course.engine.run_checks import run_checks
 from kvlab.course.exercise_interface import Exercise
-from kvlab.course.finale import final_fuzz
+from kvlab.course.finale import final_fuzz, next_optional_step
 from kvlab.course.mydb.registry import GROWS, OPTIONAL_STEPS, STEPS
 from kvlab.course.mydb.step import MydbStep
 from kvlab.course.mydb.task import EARLIER, read_task_file
@@ -100,6 +100,13 @@ def test_repeated_check_of_an_optional_step_names_that_step(tmp_path):
     piece = edited(grows.number, {"return bool(values)": "return True"}, tmp_path)
     (check,) = run_checks(replace(grows, earlier=(repeated,)), piece, only=[EARLIER], shrinks=False)
     assert check.failure.counterexample.check == f"{repeated[1].rule} (In a check of mydb-grows.)"
+
+
+def test_each_optional_step_is_offered_after_the_one_before():
+    offered = []
+    while step := next_optional_step({(name, "build"): "" for name in offered}):
+        offered.append(step.name)
+    assert offered == [*OPTIONAL_STEPS]
 
 
 @pytest.mark.parametrize("name", final_fuzz.STEPS)

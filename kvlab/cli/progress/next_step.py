@@ -10,8 +10,7 @@ from pathlib import Path
 from kvlab.course.chapters import Chapter, chapter
 from kvlab.course.curriculum import FINALE, FINALE_PAGE, OWN_DESIGN, Noted, Step, Stop, Track, Way, stop_of
 from kvlab.course.exercise_interface import Exercise
-from kvlab.course.finale import finale_command
-from kvlab.course.mydb.registry import GROWS
+from kvlab.course.finale import finale_command, next_optional_step
 from kvlab.course.progress import user_state
 from kvlab.course.verdict import Key
 from kvlab.course.verdict_text import Line, afterword, colored
@@ -22,7 +21,6 @@ from kvlab.text.wrapping import WIDTH_MAX, short_path, width, with_command, wrap
 THE_END = (
     f'No step comes after that. To go further, read "{OWN_DESIGN.title}", in `kvlab lab` or on the site.'
 )
-BEFORE_THE_FUZZER = "Before that, you can try three last bad days:"
 HOW_TO_CHOOSE = (
     "You have begun the pieces, so Build leads to them. To grow a database of your own instead, type "
     "`kvlab progress --build mydb`. To stay, type `kvlab progress --build pieces`."
@@ -67,8 +65,9 @@ def way_lines(found: Way, columns: int = WIDTH_MAX, noted: Noted | None = None) 
         yield from colored(
             wrapped(f'"{FINALE_PAGE.title}" in `kvlab lab` leads you through it.', columns=columns)
         )
-        if found.track is Track.MYDB and (GROWS, "build") not in (noted or _noted()):
-            yield from colored(with_command(BEFORE_THE_FUZZER, f"kvlab watch {GROWS}", columns))
+        if found.track is Track.MYDB and (step := next_optional_step(noted or _noted())):
+            offer = f"Before that, you can try {step.offer}:"
+            yield from colored(with_command(offer, f"kvlab watch {step.name}", columns))
     yield from _skip_lines(found, columns, noted)
 
 

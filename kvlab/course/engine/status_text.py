@@ -12,15 +12,19 @@ TRACING = "Looking for the lines that led to this ..."
 SHRINKING = "A random run has failed. Making it short enough to read ..."
 
 
-def so_far(status: CheckStatus, *, has_milestones: bool) -> str:
-    """Return the sentence that says how many checks or milestones have passed so far."""
+def so_far(status: CheckStatus, *, has_milestones: bool, is_chapter: bool = True) -> str:
+    """Return the sentence that says how many checks or milestones have passed so far.
+
+    Without `is_chapter`, the exercise is called a step.
+    """
     noun = "milestones" if has_milestones else "checks"
     if status.passed == status.total:
         return f"All {status.total} {noun} pass."
     if has_milestones and status.has_passed_its_own:
         is_one_left = status.total - status.passed == 1
         left = "The fuzzer is" if is_one_left else "The earlier chapters and the fuzzer are"
-        return f"This chapter's own {status.own} milestones pass. {left} left."
+        owner = "chapter" if is_chapter else "step"
+        return f"This {owner}'s own {status.own} milestones pass. {left} left."
     return f"{status.passed} of {status.total} {noun} pass so far."
 
 

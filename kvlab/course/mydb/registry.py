@@ -25,6 +25,8 @@ class StepEntry(NamedTuple):
     nodes: int = 5
     finale_button: str = ""
     """The label of the finale's button that opens it. "": it's the Build of a chapter."""
+    offer: str = "an optional step"
+    """What a terminal calls it, where it offers the step before the finale."""
     progress_format: int = 5
     """The first format of kvlab.txt that can name it. A new step takes the next free number."""
 
@@ -53,6 +55,7 @@ STEPS = (
         ("lifecycle.disk_replacement", "lifecycle.membership", "lifecycle.deletes"),
         "trees",
         finale_button="Let Plum grow",
+        offer="three last bad days",
         progress_format=6,
     ),
 )

@@ -105,7 +105,13 @@ class ProjectPage(ExercisePage):
         marks = [SIGNS.get(outcome, FAILED) for outcome in status.outcomes] + [LATER] * total
         rows = [sign_row(marks[:total], (f"Checking ...{self._elapsed()}", "dim"))]
         if status.total:
-            rows.append(said(status_text.so_far(status, has_milestones=bool(project.milestones))))
+            rows.append(
+                said(
+                    status_text.so_far(
+                        status, has_milestones=bool(project.milestones), is_chapter=not project.optional
+                    )
+                )
+            )
         return Group(rows, tight=True)
 
     def _running_check(self) -> Iterator[Block]:
