@@ -102,6 +102,13 @@ def test_repeated_check_of_an_optional_step_names_that_step(tmp_path):
     assert check.failure.counterexample.check == f"{repeated[1].rule} (In a check of mydb-grows.)"
 
 
+@pytest.mark.parametrize("name", OPTIONAL_STEPS)
+def test_finale_has_a_place_for_the_button_of_each_optional_step(name):
+    page = (ROOT / "docs" / "your-database.md").read_text(encoding="utf-8")
+    assert f'<div data-finale="{name}"></div>' in page, "the site puts its button there"
+    assert f"```console\n$ kvlab watch {name}\n```" in page, "the lab puts its button there"
+
+
 def test_each_optional_step_is_offered_after_the_one_before():
     offered = []
     while step := next_optional_step({(name, "build"): "" for name in offered}):

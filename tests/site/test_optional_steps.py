@@ -33,12 +33,16 @@ def page(quiet_page, site):
         "**/chapters.js", lambda route: route.fulfill(body=script, content_type="text/javascript")
     )
     quiet_page.route(f"**/{NEW}.json", lambda route: route.fulfill(path=task))
+    finale = (site / "your-database/index.html").read_text(encoding="utf-8")
+    slot = f'<div data-finale="{BEFORE}"></div>'
+    finale = finale.replace(slot, slot + slot.replace(BEFORE, NEW))
+    quiet_page.route("**/your-database/", lambda route: route.fulfill(body=finale, content_type="text/html"))
     return quiet_page
 
 
 def test_finale_offers_each_step_and_takes_the_newest_file_that_has_passed(page):
     page.goto("your-database/")
-    offers = page.locator("[data-finale=grows]")
+    offers = page.locator("[data-finale^=mydb-]")
     labels = [step.finale_button for step in STEPS if step.is_optional]
     expect(offers.get_by_role("link")).to_have_text([*labels, "Go on"])
     expect(offers.locator(".kv-main")).to_have_text(labels[0])

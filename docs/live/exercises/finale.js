@@ -161,11 +161,10 @@ async function openShop({ ask, say, room, engine, name, mine }) {
 function offerOptionalSteps() {
   const isBuilding = !isDone(CHAPTER, "finale") && track() === "mydb";
   const next = isBuilding && OPTIONAL_STEPS.find((key) => !isDone(key, "build"));
-  const rows = OPTIONAL_STEPS.map((key) => {
+  for (const key of OPTIONAL_STEPS) {
     const open = link(`exercises/?chapter=${key}`, key === next ? "kv-main" : "kv-reset", ABOUT_OPTIONAL[key].finaleButton);
-    return element("div", "kv-ways", open, isDone(key, "build") ? "✓ Your file has passed." : "");
-  });
-  place("grows").replaceChildren(...rows);
+    place(key).replaceChildren(element("div", "kv-ways", open, isDone(key, "build") ? "✓ Your file has passed." : ""));
+  }
 }
 
 keepCurrent(offerOptionalSteps);
