@@ -17,6 +17,7 @@ from kvlab.cli import main
 from kvlab.cli.watch import Progress
 from kvlab.course import as_test, workspace, workspace_zip
 from kvlab.course.catalog import find_exercise
+from kvlab.course.progress.file import FORMAT
 from kvlab.course.runner.child_process import check_piece
 from kvlab.course.runner.grader_main import check_in_process
 from kvlab.course.runner.job import CheckOptions
@@ -168,7 +169,7 @@ def test_hints_are_noted_in_a_file_with_a_number(mine: workspace.Workspace) -> N
     assert "Tip 2 of" in kvlab("hint too-big").output
     text = Path("kvlab.txt").read_text()
     assert text.splitlines()[1:] == ["format 2", "too-big hint 2"]
-    newer = put("kvlab.txt", text.replace("format 2", "format 7")).read_bytes()
+    newer = put("kvlab.txt", text.replace("format 2", f"format {FORMAT + 1}")).read_bytes()
     with pytest.raises(UserError, match="newer kvlab"):
         mine.note(1, "measure")
     assert Path("kvlab.txt").read_bytes() == newer

@@ -17,7 +17,7 @@ class StepEntry(NamedTuple):
     name: str
     """Its key, as in `kvlab check mydb-5`. Its task is chapters/mydb/NAME.toml."""
     solution: str
-    """The name of our file in docs/designs/, which `make generated-reference` writes from source.txt."""
+    """The name of our generated file in docs/designs/. That of a new step begins with `step_`."""
     check_modules: tuple[str, ...]
     """The modules in mydb/checks/ that have the functions of its milestones."""
     picture: Subject = "servers"
