@@ -342,13 +342,13 @@ class CheckedCluster:
             return b"%d.%02d" % (random.randrange(1, 100) + 100 * (number // 100), number % 100)
         return f"{random.choice(GROCERIES)}-{number}".encode()
 
-    def right(self, key: Key) -> list[Value]:
-        """Return the values that a correct read of this key may find."""
+    def allowed_reads(self, key: Key) -> list[Value]:
+        """Return what a correct read of this key may find: each a tuple of siblings, or () for none."""
         return [*self._latest.setdefault(key, {None: ()}).values(), *self.maybe[key]]
 
     def is_right(self, key: Key, found: Value) -> bool:
         """Return whether a read may find this value. Only `check all-siblings` notices a missing sibling."""
-        right = self.right(key)
+        right = self.allowed_reads(key)
         if found and self.requirements.has_siblings:
             return set(found) <= {value for values in right for value in values}
         return found in right
@@ -363,7 +363,7 @@ class CheckedCluster:
         Use compare-and-set if the exercise has it and only one old value is possible. Otherwise, use a put.
         Raises CheckFailed if the node refuses that compare-and-set, claiming that the old value differs.
         """
-        old, *others = self.right(key)
+        old, *others = self.allowed_reads(key)
         if not self.requirements.cas or others:
             return self.write(key, via)
         result = self._put_and_track(Put(key, self.new_value(), via, only_if=old))
@@ -374,9 +374,9 @@ class CheckedCluster:
 
     def try_stale_cas(self, key: Key, via: NodeName, old: Value) -> None:
         """If `old` is surely outdated, send a cas that expects it. Raises CheckFailed if that succeeds."""
-        if old in self.right(key):
+        if old in self.allowed_reads(key):
             return
-        current = v.texts(self.right(key)[0])
+        current = v.texts(self.allowed_reads(key)[0])
         if self._put_and_track(Put(key, self.new_value(), via, only_if=old)).outcome is Outcome.OK:
             paid = v.WrongCas(key=v.text(key), node=via.name, old=v.texts(old), current=current)
             raise self.failure(paid, Expect(ResultIs("!=", "ok")), key=key)
@@ -386,9 +386,9 @@ class CheckedCluster:
 
         If the design keeps siblings, read the key first. A failed or slow put counts against availability.
         """
-        self.right(put.key)
+        self.allowed_reads(put.key)
         if self.requirements.has_siblings:
-            self._read_before_put(put)
+            self._allow_unseen_siblings(put)
         result, latest = self._timed_request(put), self._latest[put.key]
         if result.outcome is Outcome.UNKNOWN:
             self.maybe[put.key].append((put.value,))
@@ -397,15 +397,15 @@ class CheckedCluster:
             latest[None if LINEAR in self.requirements.promises else NodeName(result.via)] = (put.value,)
         return result
 
-    def _read_before_put(self, put: Put) -> None:
-        """Read the key before a put, and allow each value that the read missed to stay as a sibling."""
+    def _allow_unseen_siblings(self, put: Put) -> None:
+        """Read the put's key. The put won't replace what that read misses, so let later reads find it."""
         seen = self.ask(Get(put.key, put.via)).values
         latest = self._latest[put.key].values()
         self.maybe[put.key] += [values for values in latest if not set(values) <= set(seen)]
 
     def read(self, key: Key, via: NodeName) -> Result:
         """Get a key through a node. Raises CheckFailed if the value is wrong."""
-        result, right = self._timed_request(Get(key, via)), self.right(key)
+        result, right = self._timed_request(Get(key, via)), self.allowed_reads(key)
         if result.outcome is Outcome.OK and not self.is_right(key, result.values):
             self.lines.pop()  # the `expect` is that read. A second one might find it repaired
             allowed = tuple(dict.fromkeys(map(v.texts, right)))
@@ -492,7 +492,9 @@ class CheckedCluster:
         """Return a CheckFailed for the first stored copy that is wrong or hasn't converged, or else None."""
         for key in self._latest:
             stored = self.copies(key)
-            wanted = next((value for _, value in stored if self.is_right(key, value)), self.right(key)[0])
+            wanted = next(
+                (value for _, value in stored if self.is_right(key, value)), self.allowed_reads(key)[0]
+            )
             for node, value in stored:
                 if set(value) != set(wanted):
                     wrong = v.WrongCopy(

@@ -48,7 +48,7 @@ class CheckSuite(Requirements, frozen=True, kw_only=True):
 
     @property
     def cluster_settings(self) -> dict[str, object]:
-        """Return the settings of each test cluster, as a scenario's `cluster` line has them."""
+        """Return the settings that all test clusters share, by name, such as {"nodes": 5}."""
         return {"nodes": self.nodes, "timeout_ms": self.timeout_ms}
 
     @property

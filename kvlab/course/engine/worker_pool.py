@@ -93,7 +93,7 @@ class WorkerPool(Executor):
                 worker.connection.send((part, False))
 
     def _unstarted_parts(self, wanted: Sequence[Part]) -> list[Part]:
-        """Return the unstarted parts of checks. If a failure ends the checks, omit the parts after it."""
+        """Return the `wanted` parts that no worker has got. Stop at a failure, unless all must run."""
         waiting = []
         for part in wanted:
             result = self.results.get(part.name)

@@ -53,7 +53,7 @@ def pays(check_run: CheckRun, _: ProjectCheck) -> None:
         for (node, other, *_rest), key in zip(turns(check_run.nodes), shop.new_keys(KEYS), strict=False):
             shop.try_stale_cas(key, node, (b"50.00",))
             for _again in range(3):
-                before = shop.right(key)[0]
+                before = shop.allowed_reads(key)[0]
                 shop.update(key, node)
                 shop.try_stale_cas(key, other, before)
                 shop.read(key, node)
@@ -154,7 +154,7 @@ def cut_and_death(check_run: CheckRun, _: ProjectCheck) -> None:
                 if (
                     LINEAR not in check_run.requirements.promises
                 ):  # the write may have been on the dead server only
-                    shop.maybe[key] += shop.right(key)
+                    shop.maybe[key] += shop.allowed_reads(key)
                 shop.update(key, writer)
             shop.wait(1000)
             shop.do(Kill(writer), Heal())
