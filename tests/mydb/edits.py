@@ -2,7 +2,10 @@
 
 from pathlib import Path
 
+from kvlab.course.mydb.registry import STEPS
 from kvlab.course.mydb.step import mydb
+
+STEP_NUMBERS = range(1, len(STEPS) + 1)
 
 
 def edited(chapter: int, edits: dict[str, str], folder: Path) -> Path:

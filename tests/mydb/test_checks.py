@@ -13,10 +13,10 @@ from kvlab.course.verdict import CheckOutcome
 from kvlab.explain.violation import Leftovers
 from tests.cases.fixtures import kvlab
 from tests.helpers.seeds import FIRST, each_seed, sample
-from tests.mydb.edits import FLAT_LIST, MODULO, RIGHT, SWEEP, WRONG, edited
+from tests.mydb.edits import FLAT_LIST, MODULO, RIGHT, STEP_NUMBERS, SWEEP, WRONG, edited
 
 pytestmark = pytest.mark.long
-each_chapter = pytest.mark.parametrize("chapter", range(1, 11))
+each_chapter = pytest.mark.parametrize("chapter", STEP_NUMBERS)
 
 
 def checked(chapter, piece, name):
@@ -77,7 +77,7 @@ def test_bad_day_fails_on_the_file_before_and_ends_well_on_ours(chapter, tmp_pat
 
 
 @pytest.mark.sweep
-@pytest.mark.parametrize("chapter", range(1, 11) if FIRST else [4])
+@pytest.mark.parametrize("chapter", STEP_NUMBERS if FIRST else [4])
 def test_file_of_the_chapter_before_earns_no_points(chapter):
     verdict = DesignChecker(
         mydb(chapter), mydb(chapter).starter_file, CheckOptions(restricted=False)

@@ -10,10 +10,11 @@ from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.mydb.step import mydb
 from kvlab.course.mydb.task import EARLIER
 from tests.helpers.seeds import FIRST
+from tests.mydb.edits import STEP_NUMBERS
 from tests.mydb.stuck import first_failure, scripted
 
 LINES_MAX = 12
-PLACES = [(step, number) for step in range(1, 11) for number in range(1, len(mydb(step).milestones) + 1)]
+PLACES = [(step, number) for step in STEP_NUMBERS for number in range(1, len(mydb(step).milestones) + 1)]
 
 
 def each(places):
@@ -34,7 +35,7 @@ def is_finished(step, number):
     return all(one.lines for one in mydb(step).milestones[number:])
 
 
-@pytest.mark.parametrize("step", range(1, 11), ids="step{}.".format)
+@pytest.mark.parametrize("step", STEP_NUMBERS, ids="step{}.".format)
 def test_margins_of_the_source_count_the_milestones_of_the_task(step):
     for number, milestone in enumerate(mydb(step).milestones, start=1):
         if milestone in scripted(step):
@@ -86,7 +87,7 @@ def test_words_assume_none_of_our_names(step, number):
     assert ours.intersection(named) <= {"__init__", "put", "get", "delete", "run"}
 
 
-@pytest.mark.parametrize("step", range(1, 11), ids="step{}.".format)
+@pytest.mark.parametrize("step", STEP_NUMBERS, ids="step{}.".format)
 def test_each_check_has_milestones_and_only_the_last_one_may_be_optional(step):
     of = mydb(step)
     checks, names = [one.check for one in of.milestones], [one.name for one in of.milestones]
@@ -111,7 +112,7 @@ def test_our_file_passes_up_to_the_next_milestone_that_needs_code(step, number, 
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("step", range(1, 11), ids="step{}.".format)
+@pytest.mark.parametrize("step", STEP_NUMBERS, ids="step{}.".format)
 def test_file_of_the_step_before_stops_at_the_first_milestone_that_needs_code(step, tmp_path):
     first = next(one.name for one in mydb(step).milestones if not one.lines)
     assert first_failure(step, solution_text(step, 0), tmp_path) == first

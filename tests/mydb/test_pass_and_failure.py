@@ -15,7 +15,7 @@ class Mistake(NamedTuple):
     milestone: str
     """The first one that fails. Choose an early one, because those before it run too."""
     message: str
-    """A part of what its failure says."""
+    """A part of its failure's `got`, as `kvlab check --json` prints it."""
 
 
 MISTAKES = {

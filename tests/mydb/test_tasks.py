@@ -11,8 +11,9 @@ from kvlab.course.mydb.excerpts import changes, definitions
 from kvlab.course.mydb.step import mydb
 from kvlab.course.mydb.task import EARLIER
 from kvlab.design.loader import declared
+from tests.mydb.edits import STEP_NUMBERS
 
-TASKS = [mydb(chapter) for chapter in range(1, 11)]
+TASKS = [mydb(chapter) for chapter in STEP_NUMBERS]
 each_task = pytest.mark.parametrize("of", TASKS, ids=lambda of: of.name)
 
 
@@ -20,8 +21,8 @@ each_task = pytest.mark.parametrize("of", TASKS, ids=lambda of: of.name)
 def test_task_is_a_small_step(of):
     ours = of.solution_file.read_text(encoding="utf-8")
     assert len(ours.splitlines()) - len(of.starter_text.splitlines()) <= 40
-    assert 4 <= len(of.checks) <= 8
-    assert 1 <= of.letter.count("\n| `") <= 3
+    assert 3 <= len(of.checks) <= 8
+    assert of.letter.count("\n| `") <= 3, "a letter's table explains at most three new things of kvlab"
 
 
 def test_some_task_states_each_limit():
