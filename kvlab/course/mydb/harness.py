@@ -265,8 +265,12 @@ class Run:
     def put(self, value: str, via: str, key: str = CART, by: str = "ann") -> Result:
         return self._answered(self.try_put(value, via, key, by))
 
-    def delete(self, via: str, by: str = "ann") -> None:
-        self._answered(self.shop.ask(Delete(CART.encode(), NodeName(via), name=by)))
+    def try_delete(self, via: str, by: str = "ann", key: str = CART) -> Result:
+        """Delete, whatever the answer."""
+        return self.shop.ask(Delete(key.encode(), NodeName(via), name=by))
+
+    def delete(self, via: str, by: str = "ann", key: str = CART) -> None:
+        self._answered(self.try_delete(via, by, key))
 
     def fill(self, carts: Iterable[str]) -> None:
         """Save milk in these carts, at all servers but the first."""
