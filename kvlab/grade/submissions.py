@@ -139,7 +139,9 @@ def submission(
             found[chapter.key].append(one)
             one.result = "another chapter" if named else "not begun"  # unless it's chosen below
             if not named and not counts(chapter, named):
-                one.result = f"counts only with --{chapter.label}"
+                # A label such as "case zombie" begins with the name of its option. That of a step doesn't.
+                option = f"chapter {chapter.key}" if chapter.label == chapter.key else chapter.label
+                one.result = f"counts only with --{option}"
     _add_mydb(mine, found, named, answers)
     _add_designs(mine, found, named, answers)
     chapters = [one for one in all_chapters(named) if found[one.key] and counts(one, named)]

@@ -48,6 +48,11 @@ def write(files):
 
 
 @pytest.mark.long
+def test_optional_step_names_an_option_that_exists(grade):
+    assert "counts only with --chapter mydb-grows: 1" in said(grade({"ann/mydb_grows.py": "a = 1"}))
+
+
+@pytest.mark.long
 def test_optional_chapter_counts_only_if_it_is_named(grade):
     files = {"Ada Brook/store.py": GOOD, "Bela Corvin/store.py": POOR, "Bela Corvin/raft.py": "a = 3 #2"}
     assert "counts only with --chapter 10: 1" in said(grade(files, WORKSHEET))
