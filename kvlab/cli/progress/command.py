@@ -132,7 +132,7 @@ def _finale_row(mine: Workspace, you: Reader) -> str:
         elif mine.track() is Track.MYDB:
             cells.append(name)
     finale = "done" if FINALE.is_done(you.noted) else "-"
-    return finale.ljust(STEP_COLUMNS * (len(STEPS) - 1)) + ", ".join(cells)
+    return finale.ljust(STEP_COLUMNS * (len(STEPS) - 1)) + "  |  ".join(cells)
 
 
 def _show_way(mine: Workspace, you: Reader) -> None:

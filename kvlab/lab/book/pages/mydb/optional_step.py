@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from kvlab.course.finale import newest_step
 from kvlab.course.mydb.step import MydbStep
 from kvlab.course.workspace import Workspace
 from kvlab.lab.book.blocks import Block, Button
@@ -21,6 +22,9 @@ class OptionalStepPage(MydbPage):
         return Button("Skip it", CallPage(self._leave), "Go back to the finale.", optional=True)
 
     def _done_sentence(self) -> str:
+        newest = newest_step({**self._context.reader.noted, (self._task.key, "build"): ""})
+        if newest != self._task.key:
+            return f"The finale runs your file of {newest}."
         return "From now on, the finale runs this file."
 
     def _ways_on(self) -> list[Block]:
