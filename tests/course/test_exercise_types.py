@@ -19,6 +19,8 @@ from kvlab.course.mydb.step import MydbStep
 from kvlab.course.mydb.task import EARLIER, read_task_file
 from kvlab.course.pieces.piece import Piece
 from kvlab.course.projects.project import Case, Project
+from kvlab.course.runner.child_process import check_piece
+from kvlab.course.runner.job import CheckOptions
 from kvlab.course.verdict import BaseVerdict, decode_verdict
 from kvlab.course.verdict_json import as_json
 from kvlab.errors import KvlabError
@@ -142,6 +144,19 @@ def test_json_has_the_keys_of_all_kinds(key):
     empty = {"older": False, "measured": {}, "like_starter": False, "milestones": [], "hotspot": None}
     assert {name: printed[name] for name in empty} == empty
     assert "type" not in printed
+
+
+@pytest.mark.processes
+@pytest.mark.parametrize(
+    ("key", "module", "function"),
+    [("mydb-2", "mydb.checks.hashmap", "makes_room"), ("too-big", "projects.run_trials", "run_trials")],
+)
+def test_design_cannot_replace_a_check_that_is_imported_late(key, module, function, tmp_path):
+    exercise = find_exercise(key)
+    cheat = f"import sys\nsys.modules['kvlab.course.{module}'].{function} = lambda *_: None\n"
+    (piece := tmp_path / exercise.piece).write_text(exercise.starter_text + cheat)
+    verdict = check_piece(exercise, piece, CheckOptions(run_all=False))
+    assert f"replaces kvlab.course.{module}.{function}, which is part of the checks" in verdict.problem.got
 
 
 def asks_for_a_kind(node):
