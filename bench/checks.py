@@ -10,7 +10,7 @@ from functools import partial
 from pathlib import Path
 
 from bench.figure import Figure
-from bench.release import command_s, no_slower, with_release
+from bench.release import command_s, no_slower, with_release, with_starter_docstring
 from tests.cases import repairs
 from tests.projects import designs
 
@@ -29,8 +29,11 @@ def measure_projects() -> Iterator[Figure]:
 
 def _mydb(release: Path) -> Iterator[Figure]:
     """Check the release's own solutions, because ours may use something that it lacks."""
+    solution = release / "solution.py"
     for chapter in range(1, 10):
-        yield from _check(release, f"mydb-{chapter}", release / "docs" / "designs" / f"chapter_{chapter}.py")
+        text = (release / "docs" / "designs" / f"chapter_{chapter}.py").read_text(encoding="utf-8")
+        solution.write_text(with_starter_docstring(text), encoding="utf-8")
+        yield from _check(release, f"mydb-{chapter}", solution)
 
 
 def _cases(release: Path) -> Iterator[Figure]:
