@@ -31,7 +31,7 @@ from kvlab.game.own_code.case_controller import RepairController
 from kvlab.game.own_code.check_playback import CheckController, FailureController
 from kvlab.game.own_code.repair_snapshot import text_in
 from kvlab.lab.game.checkpoints import Checkpoints
-from kvlab.lab.game.debugger.piece_checker import PieceChecker
+from kvlab.lab.game.debugger.design_watcher import DesignWatcher
 from kvlab.lab.game.debugger.recheck import News, Recheck
 from kvlab.lab.game.level_navigation import SKIP, Levels
 from kvlab.lab.game.own_code import Begin, OwnFiles
@@ -51,7 +51,7 @@ def play_level(
     second: bool = False,
     yours: OwnFiles | None = None,
     begin: Begin | None = None,
-    checker: PieceChecker | None = None,
+    checker: DesignWatcher | None = None,
 ) -> bool:
     """Play until you quit. Returns whether you have won. With a `checker`, you have come for its verdict."""
     you, yours = reader_in(mine), yours or OwnFiles.of_case(of, mine)
@@ -120,7 +120,7 @@ def play_verdict(
         return verdict
     if check is not None:
         _say_that_it_begins()
-    checker = PieceChecker(of, mine, verdict, only)
+    checker = DesignWatcher(of, mine, verdict, only)
     if of.has_level:
         begin: Begin = RepairController.try_attack
         if check is not None:

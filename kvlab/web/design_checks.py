@@ -29,8 +29,8 @@ from kvlab.course.engine.reuse_results import still_valid
 from kvlab.course.mydb.mutation.question import COUNT, Wanted
 from kvlab.course.mydb.step import mydb_step
 from kvlab.course.pieces import loader
+from kvlab.course.runner.design_checker import DesignChecker
 from kvlab.course.runner.job import CheckOptions
-from kvlab.course.runner.project_checker import DesignChecker
 from kvlab.course.verdict import Check, CheckOutcome, Checkpoint, Hotspot, PartResults, Verdict
 from kvlab.explain.events.selection import Recording
 from kvlab.explain.pipeline import collecting_recordings
@@ -40,7 +40,7 @@ from kvlab.web.debugger import check_views
 from kvlab.web.debugger.schema import RunView
 from kvlab.web.interruption import Interrupted, interruptible
 from kvlab.web.milestone_view import milestone_view
-from kvlab.web.verdict_view import COLUMNS, lines_of_verdict, verdict_view
+from kvlab.web.verdict_view import COLUMNS, first_failure_lines, verdict_view
 
 
 class Design(msgspec.Struct, frozen=True):
@@ -213,7 +213,7 @@ def _view(request: Request, verdict: Verdict, run: RunView | None) -> dict[str, 
     view = verdict_view(of, verdict) | milestone_view(verdict, request.design.text)
     if verdict.passed and (bad_day := next((check for check in verdict.checks if check.scenario), None)):
         view |= _survived(bad_day)
-    lines = [] if run else lines_of_verdict(verdict, request.columns)
+    lines = [] if run else first_failure_lines(verdict, request.columns)
     return view | {"run": run, "lines": lines, "slow": _hotspot_view(verdict.hotspot)}
 
 

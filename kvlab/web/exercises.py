@@ -33,9 +33,9 @@ from kvlab.text.textfile import text_of
 from kvlab.text.wrapping import UNBROKEN, rewrapped, sentences
 from kvlab.web.verdict_view import (
     COLUMNS,
+    first_failure_lines,
     hints_view,
     lines_of_check,
-    lines_of_verdict,
     square_of,
     verdict_view,
 )
@@ -93,7 +93,7 @@ class Exercises:
             report(square_of(check) | {"lines": lines_of_check(check, columns)})
 
         verdict = piece_checker.PieceChecker(chapter, path, CheckOptions(run_all=False), hear).verdict()
-        return verdict_view(chapter, verdict) | {"lines": lines_of_verdict(verdict, columns)}
+        return verdict_view(chapter, verdict) | {"lines": first_failure_lines(verdict, columns)}
 
     def predict(self, number: int) -> list[dict[str, Any]]:
         """Return the chapter's questions, with the answer to each choice. `told` explains what happened."""

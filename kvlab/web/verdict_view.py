@@ -47,7 +47,7 @@ def square_of(check: Check) -> dict[str, str]:
     return {"rule": check.rule, "outcome": check.outcome.value}
 
 
-def lines_of_verdict(verdict: Verdict, columns: int) -> list[Line]:
+def first_failure_lines(verdict: Verdict, columns: int) -> list[Line]:
     """Return the first failure, as lines with colors. The page lists the checks."""
     if verdict.problem is not None or verdict.broken:
         return verdict_lines(verdict, "", Layout(columns=columns))[2:]

@@ -11,8 +11,8 @@ from kvlab.course import workspace_zip
 from kvlab.course.catalog import find_exercise, our_cases
 from kvlab.course.engine.run_checks import run_checks
 from kvlab.course.progress import current_exercise
+from kvlab.course.runner.design_checker import DesignChecker
 from kvlab.course.runner.job import CheckOptions
-from kvlab.course.runner.project_checker import DesignChecker
 from kvlab.errors import UserError
 from kvlab.game.level import level_of
 from kvlab.grade import batch

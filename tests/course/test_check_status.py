@@ -15,8 +15,8 @@ from kvlab.course.engine.worker_pool import sort_by_urgency
 from kvlab.course.mydb.step import mydb
 from kvlab.course.mydb.task import EARLIER
 from kvlab.course.runner.answer_file import Answer, AnswerReader
+from kvlab.course.runner.design_checker import DesignChecker
 from kvlab.course.runner.job import CheckOptions
-from kvlab.course.runner.project_checker import DesignChecker
 from kvlab.course.verdict import Check, CheckOutcome, Checkpoint, CheckStatus, Hotspot, PartResults
 from kvlab.course.verdict_text import ROWS, Layout, verdict_lines
 from tests.course.verdicts import EACH_CHECK

@@ -15,8 +15,8 @@ from kvlab.course.chapters import chapter, chapters, read_toml
 from kvlab.course.engine.run_checks import run_checks
 from kvlab.course.projects.metrics import figures
 from kvlab.course.runner.choose_hint import NUDGES, hints_for
+from kvlab.course.runner.design_checker import DesignChecker
 from kvlab.course.runner.job import CheckOptions
-from kvlab.course.runner.project_checker import DesignChecker
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
 from kvlab.course.verdict_text import Layout, failure_lines, verdict_lines
 from kvlab.design.examples import example

@@ -19,9 +19,9 @@ from kvlab.course import as_test, workspace, workspace_zip
 from kvlab.course.catalog import find_exercise
 from kvlab.course.progress.file import FORMAT
 from kvlab.course.runner.child_process import check_piece
+from kvlab.course.runner.design_checker import DesignChecker
 from kvlab.course.runner.grader_main import check_in_process
 from kvlab.course.runner.job import CheckOptions
-from kvlab.course.runner.project_checker import DesignChecker
 from kvlab.course.runner.watcher import PieceWatcher
 from kvlab.design.examples import example
 from kvlab.errors import UserError

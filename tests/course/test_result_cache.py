@@ -17,8 +17,8 @@ from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.mydb.step import mydb
 from kvlab.course.progress import user_state
 from kvlab.course.runner import child_process, result_cache
+from kvlab.course.runner.design_checker import DesignChecker
 from kvlab.course.runner.job import Caching, CheckOptions
-from kvlab.course.runner.project_checker import DesignChecker
 from kvlab.course.runner.result_cache import ResultCache
 from kvlab.course.verdict import Check, CheckOutcome, Checkpoint, PartResults
 from kvlab.explain.violation import Crash

@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 
 from kvlab.course.mydb.step import mydb
+from kvlab.course.runner.design_checker import DesignChecker
 from kvlab.course.runner.job import CheckOptions
-from kvlab.course.runner.project_checker import DesignChecker
 from kvlab.course.verdict_text import Layout, verdict_lines
 from tests.mydb.edits import edited
 

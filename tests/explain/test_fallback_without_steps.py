@@ -8,8 +8,8 @@ from click.testing import CliRunner
 
 from kvlab.cli import main
 from kvlab.course.catalog import find_exercise
+from kvlab.course.runner.design_checker import DesignChecker
 from kvlab.course.runner.job import CheckOptions
-from kvlab.course.runner.project_checker import DesignChecker
 from kvlab.course.verdict import CheckOutcome
 from kvlab.course.verdict_text import Layout, verdict_lines
 from kvlab.explain import no_steps

@@ -16,7 +16,7 @@ from kvlab.course.verdict_text import about_cap
 from kvlab.grade import batch, one_submission
 from kvlab.web.publish import reference
 from kvlab.web.publish.mydb_tasks import task_for_page
-from kvlab.web.verdict_view import lines_of_verdict
+from kvlab.web.verdict_view import first_failure_lines
 from tests.helpers.fake_grading import OUT, grade, points
 
 __all__ = ["grade"]  # a fixture
@@ -82,7 +82,7 @@ def test_site_names_the_cap_in_the_task_and_in_each_milestone_of_a_main_check():
 
 
 def test_site_names_the_cap_below_the_failure_of_a_piece():
-    lines = lines_of_verdict(verdict(key=5), 60)
+    lines = first_failure_lines(verdict(key=5), 60)
     assert f"3 points, {UNLESS}" in in_one_line(" ".join(line for line, _ in lines))
 
 

@@ -31,7 +31,7 @@ IMPORTED = [
     "kvlab.stages.s09_merkle",
     "kvlab.stages.s10_leader",
     "kvlab.course.runner.grader_main",
-    "kvlab.course.runner.project_checker",
+    "kvlab.course.runner.design_checker",
     *(f"kvlab.{module}" for module, _ in cli.COMMANDS.values()),
 ]
 FILES_MAX = 1024

@@ -7,8 +7,8 @@ from kvlab.course.engine.run_checks import run_checks
 from kvlab.course.mydb.harness import Run
 from kvlab.course.mydb.step import mydb
 from kvlab.course.mydb.task import EARLIER
+from kvlab.course.runner.design_checker import DesignChecker
 from kvlab.course.runner.job import CheckOptions
-from kvlab.course.runner.project_checker import DesignChecker
 from kvlab.course.verdict import CheckOutcome
 from kvlab.explain.violation import Leftovers
 from tests.cases.fixtures import kvlab

@@ -13,8 +13,8 @@ from kvlab.course.mydb import milestone_text
 from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.mydb.step import mydb
 from kvlab.course.progress import checkpoints, starting_file
+from kvlab.course.runner.design_checker import DesignChecker
 from kvlab.course.runner.job import CheckOptions
-from kvlab.course.runner.project_checker import DesignChecker
 from kvlab.course.verdict import Checkpoint, Measurement
 from kvlab.course.verdict_text import Layout, verdict_lines
 from kvlab.explain.analysis.line_ranking import Earlier, familiarity_of

@@ -5,8 +5,8 @@ from __future__ import annotations
 from pathlib import Path
 
 from kvlab.course.projects.project import Project
+from kvlab.course.runner.design_checker import DesignChecker
 from kvlab.course.runner.job import CheckOptions
-from kvlab.course.runner.project_checker import DesignChecker
 from kvlab.course.verdict import Verdict
 from kvlab.script.parse import parse
 from kvlab.script.run import config_of, run_scenario

@@ -2,8 +2,8 @@ import pytest
 
 from kvlab.course.catalog import find_exercise
 from kvlab.course.projects.project import find
+from kvlab.course.runner.design_checker import DesignChecker
 from kvlab.course.runner.job import CheckOptions
-from kvlab.course.runner.project_checker import DesignChecker
 from tests.projects.designs import design
 
 

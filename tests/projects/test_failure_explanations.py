@@ -12,8 +12,8 @@ import pytest
 from kvlab.course import verdict_json
 from kvlab.course.catalog import find_exercise
 from kvlab.course.runner.child_process import check_piece
+from kvlab.course.runner.design_checker import DesignChecker
 from kvlab.course.runner.job import CheckOptions
-from kvlab.course.runner.project_checker import DesignChecker
 from kvlab.course.verdict import CheckOutcome, Failure, Verdict
 from kvlab.course.verdict_text import ROWS, Layout, verdict_lines
 from kvlab.explain.violation import Crash, TooSlow

@@ -75,7 +75,7 @@ def report_failure(
     )
 
 
-def retrace_failure(check_run: CheckRun, failure: Failure, piece: Path) -> Failure:
+def refresh_line_numbers(check_run: CheckRun, failure: Failure, piece: Path) -> Failure:
     """Replay a cached failure, and return it with the current line numbers of the reader's file."""
     old = failure.counterexample
     assert old is not None

@@ -168,7 +168,7 @@ class CheckRun:
             self.no_steps = NoSteps.after(error)
 
     @contextmanager
-    def ready_cluster(self) -> Iterator[CheckedCluster]:
+    def warmed_up_cluster(self) -> Iterator[CheckedCluster]:
         """Start a new cluster, and give it time to get ready. Each has the same seed, so the same leader."""
         with self.new_cluster() as cluster:
             cluster.recover()
@@ -236,7 +236,7 @@ class CheckedCluster:
         self.world.tell_prints()
 
     def _record_node_fault(self, event: events.AnyEvent) -> None:
-        """Remember the event if it's an error in a node's code, so that `judge` can raise it."""
+        """Remember the event if it's an error in a node's code, for `raise_if_failed`."""
         if type(event) is events.NodeFault:
             self._faults.append(event)
 
@@ -273,7 +273,7 @@ class CheckedCluster:
         for command in commands:
             self.lines.append(command)
             self.last_step = self.world.run(self.session.do(command))
-            self.judge(None if isinstance(command, Expect) else self.last_step.failure)
+            self.raise_if_failed(None if isinstance(command, Expect) else self.last_step.failure)
 
     def overlap(self, *timeline: At) -> None:
         """Run commands concurrently: each starts at its own time, even if the one before still runs."""
@@ -281,9 +281,9 @@ class CheckedCluster:
         self.lines += commands
         lines = tuple(Line(number, str(command), command) for number, command in enumerate(commands, 2))
         report = self.world.run(run_scenario(Scenario("check", lines), self.world, session=self.session))
-        self.judge(report.failure)
+        self.raise_if_failed(report.failure)
 
-    def judge(self, step_failure: StepFailure | None) -> None:
+    def raise_if_failed(self, step_failure: StepFailure | None = None) -> None:
         """Raise CheckFailed for the first crash of a node, or else for `step_failure` unless it's None."""
         if self._faults:
             raise self.crash(self._faults[0])
@@ -464,7 +464,7 @@ class CheckedCluster:
         try:
             named = self.world.run(named_replicas(self.world, key))
         except OwnCodeFailed:
-            self.judge(None)
+            self.raise_if_failed()
             raise
         if disputed := disputed_replicas(key, named):
             broken = v.BrokenPromise(key=v.text(key), promise=SAME, reason=disputed)

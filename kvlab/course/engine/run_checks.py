@@ -19,7 +19,7 @@ from kvlab.config import ClusterConfig
 from kvlab.config_check import checked
 from kvlab.course.digests import digest
 from kvlab.course.engine.check_parts import Part, result_of_check
-from kvlab.course.engine.failure_report import cluster_line, merge_waits, report_failure, retrace_failure
+from kvlab.course.engine.failure_report import cluster_line, merge_waits, refresh_line_numbers, report_failure
 from kvlab.course.engine.harness import CheckFailed, CheckRun
 from kvlab.course.engine.requirements import CheckSpec
 from kvlab.course.engine.step_budget import METER, run_counted
@@ -144,10 +144,11 @@ class PartRunner:
         report = report_failure(self._suite, check_run, part.rule, failure, self._piece, explains=True)
         return replace(result, failure=report)
 
-    def retraced(self, result: Check) -> Check:
+    def with_current_lines(self, result: Check) -> Check:
         """Replay a cached failure after a change of the file's layout. Return it with new line numbers."""
         assert result.failure is not None
-        return replace(result, failure=retrace_failure(self._new_check_run(), result.failure, self._piece))
+        failure = refresh_line_numbers(self._new_check_run(), result.failure, self._piece)
+        return replace(result, failure=failure)
 
     def _new_check_run(self) -> CheckRun:
         """Return fresh state for running one part of a check on this file."""

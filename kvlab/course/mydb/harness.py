@@ -87,7 +87,7 @@ class Harness:
                         run.settle(within_s=NOTICE_S)
                     yield run
                 except OwnCodeFailed:  # in a marked method
-                    shop.judge(None)
+                    shop.raise_if_failed()
                     raise
                 self.first_run = self.first_run or shop.lines
         except CheckFailed as failure:
@@ -186,7 +186,7 @@ class Run:
     def do(self, *lines: str) -> None:
         for line in lines:
             self.shop.do(parse_line(line))
-            self.shop.judge(self.shop.last_step.failure)
+            self.shop.raise_if_failed(self.shop.last_step.failure)
 
     def wrong(self, violation: v.Violation, condition: str = "") -> CheckFailed:
         """Return a failure. `condition` should be true now, and isn't."""

@@ -34,7 +34,7 @@ def data(check_run: CheckRun, _: ProjectCheck) -> None:
     most, random = check_run.requirements.data_percent, check_run.random
     assert most is not None
     carts = {b"cart:%d" % one: urlsafe_b64encode(random.randbytes(CART_BYTES)) for one in range(1, CARTS + 1)}
-    with check_run.ready_cluster() as shop:
+    with check_run.warmed_up_cluster() as shop:
         begun = list(shop.lines)
         for (key, value), node in zip(carts.items(), cycle(check_run.nodes)):
             shop.write(key, node, value)
@@ -74,7 +74,7 @@ def _fullest(shop: CheckedCluster, carts: Mapping[Key, bytes]) -> tuple[float, N
 def frees(check_run: CheckRun, _: ProjectCheck) -> None:
     """Deleted keys leave the disks. A note about one or two of them, such as the last one, may stay."""
     keys, free_s = [b"cart:%d" % number for number in DELETED], check_run.requirements.free_s
-    with check_run.ready_cluster() as shop:
+    with check_run.warmed_up_cluster() as shop:
         for key, node in zip(keys, cycle(check_run.nodes)):
             shop.write(key, node)
             shop.do(Delete(key, node))
@@ -91,7 +91,7 @@ def frees(check_run: CheckRun, _: ProjectCheck) -> None:
 def idle(check_run: CheckRun, _: ProjectCheck) -> None:
     most = check_run.requirements.idle_messages
     assert most is not None
-    with check_run.ready_cluster() as shop:
+    with check_run.warmed_up_cluster() as shop:
         read_everywhere(shop, stocked(shop, CARTS // 2)[:2], check_run.nodes)
         with recording(shop.world) as traffic:
             sent = idle_messages(shop)
@@ -110,7 +110,7 @@ def idle(check_run: CheckRun, _: ProjectCheck) -> None:
 def messages(check_run: CheckRun, _: ProjectCheck) -> None:
     most = check_run.requirements.messages
     assert most is not None
-    with check_run.ready_cluster() as shop:
+    with check_run.warmed_up_cluster() as shop:
         with recording(shop.world) as traffic:
             sent = round(messages_of_a_change(shop), 1)
         if sent > most:
@@ -124,7 +124,7 @@ def time(check_run: CheckRun, _: ProjectCheck) -> None:
     best_ms, worst_ms = check_run.requirements.best_ms, check_run.requirements.worst_ms
     assert best_ms is not None
     assert worst_ms is not None
-    with check_run.ready_cluster() as shop:
+    with check_run.warmed_up_cluster() as shop:
         took = times_of_a_change(shop)
         fastest, slowest = min(took, key=took.__getitem__), max(took, key=took.__getitem__)
         for node, which, limit_ms in ((fastest, "fastest", best_ms), (slowest, "slowest", worst_ms)):

@@ -31,7 +31,7 @@ REPAIR_DELAY_MS = 30
 
 def same_values(check_run: CheckRun, _: ProjectCheck) -> None:
     """A value comes again: under its key, under another key, and after a newer one."""
-    with check_run.ready_cluster() as shop:
+    with check_run.warmed_up_cluster() as shop:
         pairs = [(node, other) for node, other, *_rest in turns(check_run.nodes)]
         places = dict(zip(shop.new_keys(len(pairs)), pairs, strict=True))
         value = shop.new_value()
@@ -54,7 +54,7 @@ def same_values(check_run: CheckRun, _: ProjectCheck) -> None:
 def same_payments(check_run: CheckRun, _: ProjectCheck) -> None:
     """Two customers pay the same amount from one card: one after the other, and at once."""
     for gap_ms in (2 * check_run.requirements.answer_ms, 0):
-        with check_run.ready_cluster() as shop:
+        with check_run.warmed_up_cluster() as shop:
             shop.situation = "two customers pay the same amount from one card, which is then filled again"
             [key] = shop.new_keys(1)
             for node, other, *_rest in turns(check_run.nodes):
@@ -69,7 +69,7 @@ def long_outage(check_run: CheckRun, spec: ProjectCheck) -> None:
     fault = next((fault for fault in spec.faults if fault in FAULTS[CheckKind.RETURNS]), Fault.RESTART)
     gone, rest = check_run.nodes[: spec.away], check_run.nodes[spec.away :]
     for count, outage_ms in ((MANY_KEYS, 500), (KEYS // 2, LONG_OUTAGE_MS)):
-        with check_run.ready_cluster() as shop:
+        with check_run.warmed_up_cluster() as shop:
             old = stocked(shop, KEYS // 2)
             take_away(shop, fault, gone)
             new = shop.new_keys(count)
@@ -87,7 +87,7 @@ def long_outage(check_run: CheckRun, spec: ProjectCheck) -> None:
 
 def one_restart(check_run: CheckRun, _: ProjectCheck) -> None:
     """Only one server restarts, so the others still remember what they knew of it."""
-    with check_run.ready_cluster() as shop:
+    with check_run.warmed_up_cluster() as shop:
         [key] = shop.new_keys(1)
         for node in check_run.nodes:
             for _again in range(3):
@@ -103,7 +103,7 @@ def one_restart(check_run: CheckRun, _: ProjectCheck) -> None:
 
 def write_in_repair(check_run: CheckRun, _: ProjectCheck) -> None:
     """A key changes again when its older value has just reached another server, whose answer isn't back."""
-    with check_run.ready_cluster() as shop:
+    with check_run.warmed_up_cluster() as shop:
         for node, key in zip(check_run.nodes, shop.new_keys(len(check_run.nodes)), strict=True):
             take_away(shop, Fault.PARTITION, [node])
             shop.write(key, node)

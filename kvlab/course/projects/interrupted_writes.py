@@ -20,7 +20,7 @@ def half_write(check_run: CheckRun, _: ProjectCheck) -> None:
     """One type of message reaches only the busiest server. The writer restarts, and may write again."""
     (busiest, *others, writer), kinds = _validate(check_run)
     for kind, writes_again in product(kinds, (False, True)):
-        with check_run.ready_cluster() as shop:
+        with check_run.warmed_up_cluster() as shop:
             shop.do(Skew(busiest, 1000 * check_run.requirements.skew_s))
             shop.insist(Put(KEY, FIRST, busiest))
             shop.situation = f"a write's `{kind}` has reached only {busiest}, and {writer} has restarted"
@@ -39,7 +39,7 @@ def second_fault(check_run: CheckRun, _: ProjectCheck) -> None:
     """One type of message reaches only the busiest server, and the repair of that goes wrong too."""
     ranked, kinds = _validate(check_run)
     for kind, mishap in product(kinds, (_failed_write_back, _overtaken_retry)):
-        with check_run.ready_cluster() as shop:
+        with check_run.warmed_up_cluster() as shop:
             shop.insist(Put(KEY, FIRST, ranked[0]))
             shop.wait(check_run.requirements.answer_ms)
             mishap(shop, kind, ranked)
@@ -73,7 +73,7 @@ def old_value(check_run: CheckRun, _: ProjectCheck) -> None:
     """
     _ranked, kinds = _validate(check_run)
     for kind in kinds:
-        with check_run.ready_cluster() as shop:
+        with check_run.warmed_up_cluster() as shop:
             shop.insist(Put(KEY, FIRST, check_run.nodes[0]))
             shop.wait(check_run.requirements.answer_ms)
             behind, ahead, third, *_rest = dict.fromkeys([*shop.keepers(KEY), *check_run.nodes])
@@ -97,7 +97,7 @@ def late_copy(check_run: CheckRun, _: ProjectCheck) -> None:
     conditions = [None, (FIRST,)] if check_run.requirements.cas else [None]
     answer_ms = check_run.requirements.answer_ms
     for via, only_if in product((quietest, busiest), conditions):
-        with check_run.ready_cluster() as shop:
+        with check_run.warmed_up_cluster() as shop:
             shop.insist(Put(KEY, FIRST, via))
             shop.situation = "the messages of a change arrive a second time, after the next change"
             shop.do(Hold("all", ms=answer_ms, copies=True, name="late"))
@@ -112,7 +112,7 @@ def cut_off(check_run: CheckRun, _: ProjectCheck) -> None:
     """Ask a server that was just cut off, as soon as the others have taken a write."""
     ranked, _kinds = _validate(check_run)
     for old, pays, paused in product(ranked[:2], sorted({False, check_run.requirements.cas}), (False, True)):
-        with check_run.ready_cluster() as shop:
+        with check_run.warmed_up_cluster() as shop:
             few, rest = _cut_minority(shop, old, ranked)
             sleepers = [old] if paused else []
             shop.do(
@@ -130,7 +130,7 @@ def cut_off(check_run: CheckRun, _: ProjectCheck) -> None:
 def takeover(check_run: CheckRun, _: ProjectCheck) -> None:
     """Two majorities share a server, which restarts between them: after a takeover, or during one."""
     ranked, _kinds = _validate(check_run)
-    with check_run.ready_cluster() as shop:
+    with check_run.warmed_up_cluster() as shop:
         few, rest = _cut_minority(shop, ranked[0], ranked)
         shop.do(*(Put(key, FIRST, few[0], within=5) for key in shop.new_keys(10)))  # many, and none counts
         shop.insist(Put(KEY, SECOND, rest[0]))
@@ -143,7 +143,7 @@ def takeover(check_run: CheckRun, _: ProjectCheck) -> None:
         check_run.nodes[len(few) : -len(few)],
         check_run.nodes[-len(few) :],
     )
-    with check_run.ready_cluster() as shop:
+    with check_run.warmed_up_cluster() as shop:
         shop.write(KEY, ranked[0], FIRST)
         shop.situation = f"all have restarted, and {shared[0]} again in the middle of its work"
         shop.do(Wait(300), *map(Kill, check_run.nodes))
@@ -159,7 +159,7 @@ def takeover(check_run: CheckRun, _: ProjectCheck) -> None:
 
 def _validate(check_run: CheckRun) -> tuple[Nodes, list[str]]:
     """Return the servers, the busiest first, and the types of message that they send during a write."""
-    with check_run.ready_cluster() as shop:
+    with check_run.warmed_up_cluster() as shop:
         shop.sent.clear()
         for node in check_run.nodes:
             shop.write(KEY, node)

@@ -38,7 +38,7 @@ def figures(suite: CheckSuite, piece: Path, seed: int = 1) -> Figures | None:
     """Measure a design. None if it doesn't run, or answers wrongly or not at all on a good day."""
     try:
         check_run = CheckRun(suite, cluster_of(suite, piece, seed))
-        with check_run.ready_cluster() as shop:
+        with check_run.warmed_up_cluster() as shop:
             messages, idle = budget_checks.messages_of_a_change(shop), budget_checks.idle_messages(shop)
             ms = median(budget_checks.times_of_a_change(shop).values())
         if len(check_run.calm.misses) == check_run.calm.asked:
@@ -55,7 +55,7 @@ def figures(suite: CheckSuite, piece: Path, seed: int = 1) -> Figures | None:
 def _available_percent(check_run: CheckRun, fault: Fault | None, count: int) -> float:
     """Take `count` servers away, each in turn. Without a fault, cut all off from each other."""
     for nodes in scripted_checks.turns(check_run.nodes) if fault else [check_run.nodes]:
-        with check_run.ready_cluster() as shop:
+        with check_run.warmed_up_cluster() as shop:
             if fault:
                 scripted_checks.take_away(shop, fault, nodes[:count])
             else:

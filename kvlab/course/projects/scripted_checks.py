@@ -30,7 +30,7 @@ OUTAGE_MS = 5000
 
 
 def answers(check_run: CheckRun, _: ProjectCheck) -> None:
-    with check_run.ready_cluster() as shop:
+    with check_run.warmed_up_cluster() as shop:
         for key, node in zip(shop.new_keys(KEYS), cycle(check_run.nodes)):
             shop.read(key, node)
             for _again in range(2):
@@ -39,7 +39,7 @@ def answers(check_run: CheckRun, _: ProjectCheck) -> None:
 
 
 def shares(check_run: CheckRun, _: ProjectCheck) -> None:
-    with check_run.ready_cluster() as shop:
+    with check_run.warmed_up_cluster() as shop:
         keys = shop.new_keys(2)
         for node in [*check_run.nodes, *reversed(check_run.nodes)]:
             for key in keys:
@@ -49,7 +49,7 @@ def shares(check_run: CheckRun, _: ProjectCheck) -> None:
 
 
 def pays(check_run: CheckRun, _: ProjectCheck) -> None:
-    with check_run.ready_cluster() as shop:
+    with check_run.warmed_up_cluster() as shop:
         for (node, other, *_rest), key in zip(turns(check_run.nodes), shop.new_keys(KEYS), strict=False):
             shop.try_stale_cas(key, node, (b"50.00",))
             for _again in range(3):
@@ -60,7 +60,7 @@ def pays(check_run: CheckRun, _: ProjectCheck) -> None:
 
 
 def restart(check_run: CheckRun, _: ProjectCheck) -> None:
-    with check_run.ready_cluster() as shop:
+    with check_run.warmed_up_cluster() as shop:
         places = list(zip(shop.new_keys(KEYS), cycle(check_run.nodes)))
         for key, node in places * 2:
             shop.update(key, node)
@@ -74,7 +74,7 @@ def restart(check_run: CheckRun, _: ProjectCheck) -> None:
 def away(check_run: CheckRun, spec: ProjectCheck) -> None:
     for fault in spec.faults:
         for gone, rest in _splits(check_run.nodes, spec.away, every=fault is Fault.DEATH):
-            with check_run.ready_cluster() as shop:
+            with check_run.warmed_up_cluster() as shop:
                 keys = stocked(shop)
                 take_away(shop, fault, gone)
                 sides = (
@@ -91,7 +91,7 @@ def away(check_run: CheckRun, spec: ProjectCheck) -> None:
 
 
 def alone(check_run: CheckRun, _: ProjectCheck) -> None:
-    with check_run.ready_cluster() as shop:
+    with check_run.warmed_up_cluster() as shop:
         keys = stocked(shop)
         isolate(shop)
         serve(shop, keys, check_run.nodes)
@@ -103,7 +103,7 @@ def alone(check_run: CheckRun, _: ProjectCheck) -> None:
 def returns(check_run: CheckRun, spec: ProjectCheck) -> None:
     for fault in spec.faults:
         for gone, rest in _splits(check_run.nodes, spec.away):
-            with check_run.ready_cluster() as shop:
+            with check_run.warmed_up_cluster() as shop:
                 keys = stocked(shop)
                 take_away(shop, fault, gone)
                 _write_apart(shop, keys, rest, gone if fault is Fault.PARTITION else ())
@@ -118,7 +118,7 @@ def returns(check_run: CheckRun, spec: ProjectCheck) -> None:
 
 
 def cut_and_restart(check_run: CheckRun, _: ProjectCheck) -> None:
-    with check_run.ready_cluster() as shop:
+    with check_run.warmed_up_cluster() as shop:
         keys, few = stocked(shop), (len(check_run.nodes) - 1) // 2
         take_away(shop, Fault.PARTITION, check_run.nodes[:few])
         _write_apart(shop, keys, check_run.nodes[few:], check_run.nodes[:few])
@@ -137,7 +137,7 @@ def cut_and_restart(check_run: CheckRun, _: ProjectCheck) -> None:
 def survivors(check_run: CheckRun, _: ProjectCheck) -> None:
     for count in range(1, len(check_run.nodes) - 1):
         for gone, rest in _splits(check_run.nodes, count, every=True):
-            with check_run.ready_cluster() as shop:
+            with check_run.warmed_up_cluster() as shop:
                 take_away(shop, Fault.DEATH, gone)
                 serve(shop, shop.new_keys(len(rest)), rest)
                 shop.agree()
@@ -146,7 +146,7 @@ def survivors(check_run: CheckRun, _: ProjectCheck) -> None:
 def cut_and_death(check_run: CheckRun, _: ProjectCheck) -> None:
     """A write reaches some servers, and then its own server dies. Those that have it must pass it on."""
     for nodes in turns(check_run.nodes):
-        with check_run.ready_cluster() as shop:
+        with check_run.warmed_up_cluster() as shop:
             keys, (writer, *others) = stocked(shop), nodes
             side = len(nodes) // 2 + 1
             take_away(shop, Fault.PARTITION, nodes[side:])
@@ -165,7 +165,7 @@ def cut_and_death(check_run: CheckRun, _: ProjectCheck) -> None:
 
 
 def bad_network(check_run: CheckRun, _: ProjectCheck) -> None:
-    with check_run.ready_cluster() as shop:
+    with check_run.warmed_up_cluster() as shop:
         keys, percent = stocked(shop), check_run.requirements.loss_percent
         for node in check_run.nodes:
             shop.do(commands.Lose(node, None, percent), commands.Duplicate(node, None, 30))
@@ -181,7 +181,7 @@ def bad_network(check_run: CheckRun, _: ProjectCheck) -> None:
 
 
 def clocks(check_run: CheckRun, _: ProjectCheck) -> None:
-    with check_run.ready_cluster() as shop:
+    with check_run.warmed_up_cluster() as shop:
         fast, slow, *others = check_run.random.sample(check_run.nodes, len(check_run.nodes))
         skew_s, keys = check_run.requirements.skew_s, shop.new_keys(2)
         shop.do(Skew(fast, 1000 * skew_s), Skew(slow, -1000 * skew_s))
@@ -195,7 +195,7 @@ def clocks(check_run: CheckRun, _: ProjectCheck) -> None:
 
 def last_copy(check_run: CheckRun, spec: ProjectCheck) -> None:
     """Look for the key with the fewest copies, and kill the servers that have it."""
-    with check_run.ready_cluster() as shop:
+    with check_run.warmed_up_cluster() as shop:
         keys = stocked(shop, MANY_KEYS)
         shop.recover()
         key = min(keys, key=lambda key: len(shop.keepers(key)))
@@ -214,10 +214,10 @@ def scenario(check_run: CheckRun, spec: ProjectCheck) -> None:
 
 
 def _play(check_run: CheckRun, lines: Scenario, situation: str) -> None:
-    with check_run.ready_cluster() as shop:
+    with check_run.warmed_up_cluster() as shop:
         shop.situation = situation
         run = run_scenario(lines, shop.world, begin=lambda line: shop.lines.append(line.command))
-        shop.judge(shop.world.run(run).failure)
+        shop.raise_if_failed(shop.world.run(run).failure)
 
 
 # -- what customers do -----------------------------------------------------------------------------

@@ -80,7 +80,7 @@ def check_in_process(
     """
     if isinstance(exercise, Piece):
         return PieceChecker(exercise, piece, options).verdict()
-    from kvlab.course.runner.project_checker import DesignChecker
+    from kvlab.course.runner.design_checker import DesignChecker
 
     assert isinstance(exercise, DesignExercise)
     checker = DesignChecker(exercise, piece, options, on_status=lambda now: on_answer(Answer(status=now)))

@@ -288,11 +288,11 @@ class PieceChecker:
         except BaseException as error:
             if isinstance(error, KeyboardInterrupt) and not self.options.restricted:
                 raise
-            outcome, failure = self.judge(error, likely_cause)
+            outcome, failure = self._classify_error(error, likely_cause)
             return outcome, replace(failure, printed=tuple(printed))
         return CheckOutcome.PASSED, None
 
-    def judge(self, error: BaseException, guess: str) -> tuple[CheckOutcome, Failure]:
+    def _classify_error(self, error: BaseException, guess: str) -> tuple[CheckOutcome, Failure]:
         """Convert the error that a check has raised to its outcome and failure. `guess` is a likely cause."""
         match error:
             case _ if hypothesis_setup.is_flaky(error):
@@ -308,7 +308,7 @@ class PieceChecker:
             case Endless():
                 return CheckOutcome.ENDLESS, with_call_log(loader.failure_of(error.error))
             case call_log.Unwritten():
-                return self.judge(error.error, guess)
+                return self._classify_error(error.error, guess)
             case NotImplementedError() | NotWritten():
                 return CheckOutcome.TO_DO, loader.failure_of(load_file.failed(error, self.piece))
             case errors.NotWritten():  # reported by a simulated node

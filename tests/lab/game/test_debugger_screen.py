@@ -19,7 +19,7 @@ from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.game import cursor
 from kvlab.lab.game.compose import Focus, compose
 from kvlab.lab.game.debugger import keys, plain_text
-from kvlab.lab.game.debugger.piece_checker import PieceChecker
+from kvlab.lab.game.debugger.design_watcher import DesignWatcher
 from kvlab.lab.game.debugger.recheck import OLD_RUN, News, Recheck
 from kvlab.lab.game.debugger.recheck_result import VerdictFollower
 from kvlab.lab.game.plain_text import play_plain
@@ -216,7 +216,7 @@ def test_each_save_is_checked_and_its_run_replaces_the_old_one(tmp_path):
     of, file = find_exercise("mydb-1"), edited(1, {"pop(0)": "pop(1)"}, tmp_path)
     verdict = check_piece(of, file, CheckOptions(run_all=False))
     play = CheckController(of, file.read_text(), verdict.first)
-    checker = PieceChecker(of, None, verdict, ())
+    checker = DesignWatcher(of, None, verdict, ())
     with closing(checker.recheck(lambda check: play.load(file.read_text(), check))) as recheck:
         edited(1, {"pop(0)": "pop(-1)"}, tmp_path)
         news, view = result_of(recheck), play.view()

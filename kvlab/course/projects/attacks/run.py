@@ -56,4 +56,4 @@ def _play_scenario(shop: CheckedCluster, scenario: Sequence[Command], moves: Seq
 def _follow(shop: CheckedCluster, commands: Sequence[Command]) -> None:
     for command in commands:
         shop.do(command)
-        shop.judge(shop.last_step.failure)
+        shop.raise_if_failed(shop.last_step.failure)

@@ -60,7 +60,7 @@ class AttackModel:
 
     def violates_invariant(self) -> bool:
         try:
-            with self._check_run.ready_cluster() as shop:
+            with self._check_run.warmed_up_cluster() as shop:
                 shop.situation = ". Then ".join([self._attack.about, *map(str, self._made)])
                 self._seen[self._made] = play(shop, self._lines, self._made)
         except CheckFailed as failure:

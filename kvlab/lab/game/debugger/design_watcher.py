@@ -14,7 +14,7 @@ from kvlab.lab.game.debugger.recheck import News, Recheck
 from kvlab.lab.game.debugger.recheck_result import Load, show_verdict
 
 
-class PieceChecker(FileWatcher):
+class DesignWatcher(FileWatcher):
     """Checks the file of a verdict again, with the same seed. `verdict` is always the latest one."""
 
     def __init__(

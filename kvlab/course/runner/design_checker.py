@@ -181,7 +181,7 @@ class DesignChecker:
         if needs_a_trace and not (result.passed or part.is_optional):
             if not self._continues_after_failure:
                 self.on_status(replace(self._status(), verdict=self._verdict_of([*self._done, result])))
-            result = executor.runner.retraced(result) if is_reused else executor.explained(part)
+            result = executor.runner.with_current_lines(result) if is_reused else executor.explained(part)
         result = self._counted[part] = replace(result, digest=executor.runner.digest)
         if result.passed or (is_first and result.outcome is not CheckOutcome.OURS):
             self.on_result(part.name, result)
