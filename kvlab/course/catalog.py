@@ -51,7 +51,7 @@ def our_mydb() -> dict[str, MydbStep]:
 
 
 def exercises() -> dict[Key, Exercise]:
-    """Return all exercises of the book by key: the pieces, the projects, the cases and the steps of mydb."""
+    """Load all exercises that come with the book, of every kind, and return them by key."""
     keys: list[Key] = [*chapters(), *PROJECTS, *CASES, *MYDB_STEPS]
     return {key: find_exercise(key) for key in keys}
 
@@ -83,9 +83,9 @@ def find_design_exercise(typed: str) -> DesignExercise:
 
 
 def find_chapter(typed: Key, wanted: str) -> Chapter:
-    """Return the chapter with this key. Raises UserError if there is none.
+    """Return the chapter with this number. Raises UserError for an unknown key or another kind of exercise.
 
-    For another kind of exercise, the error is `missing_feature_error(exercise, wanted)`.
+    `wanted` is what the error says that such an exercise lacks: a key of `INSTEAD`, such as "questions".
     """
     if isinstance(exercise := find_exercise(typed), Chapter):
         return exercise
@@ -103,7 +103,7 @@ def missing_feature_error(exercise: Exercise, feature: str) -> UserError:
 
 
 def label(key: Key) -> str:
-    """Return an exercise's name in a sentence, such as "chapter 3". It reads no teacher's file."""
+    """Return an exercise's name in a sentence: "chapter 3", or "project NAME" if it isn't built in."""
     if isinstance(key, int):
         return f"chapter {key}"
     return find_exercise(key).label if key in our_keys() else f"project {short_label(key)}"

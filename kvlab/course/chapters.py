@@ -52,7 +52,7 @@ class Chapter(Piece, frozen=True, kw_only=True):
 
 @cache
 def chapters() -> dict[int, Chapter]:
-    """Return the chapters that have a piece, by number, in order."""
+    """Load each chapter that has a chapter.toml, and return them by number, in order."""
     found = {}
     for path in sorted(chapters_folder().glob("[0-9][0-9]_*/chapter.toml")):
         number = int(path.parent.name[:2])

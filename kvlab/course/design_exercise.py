@@ -76,11 +76,11 @@ class DesignExercise(CheckSuite, Exercise, frozen=True, kw_only=True):
         return "\n\n".join(filter(None, paragraphs)) + "\n"
 
     def task_sections(self, play: str, repair: str) -> list[str]:
-        """Return the task's paragraphs between `letter` and `fine_print`. Arguments: see `task_markdown`."""
+        """Return extra paragraphs for the task. `play` and `repair`, unless "", replace its instructions."""
         return []
 
     def cap_paragraph(self) -> str:
-        """Return Markdown on the cap on points, listing the main checks unless it has a level, or ""."""
+        """Return Markdown that says how a failed main check limits the score, or "" without main checks."""
         rules = [f"* {check.rule}" for check in self.checks if check.main]
         if not rules:
             return ""
@@ -91,18 +91,18 @@ class DesignExercise(CheckSuite, Exercise, frozen=True, kw_only=True):
         return "\n".join([heading, "", *rules])
 
     def with_results(self, verdict: Verdict, results: Sequence[Check], only: Collection[str]) -> Verdict:
-        """Return the verdict with `checks` set from `results`, which has one result for each check.
+        """Return a copy of the verdict with `checks` set from `results`, which has one result per check.
 
-        If there are milestones, it has one for each milestone, and a check sums up those that belong to it.
-        Then only the checks named in `only` are set. If `only` is empty, all are, and so is `progress`.
+        An exercise with milestones takes one result per milestone instead, and merges them by check.
+        It keeps the checks named in `only`. If `only` is empty, it keeps all, and also sets `progress`.
         """
         return replace(verdict, checks=tuple(results))
 
     def measure(self, piece: Path, seed: int) -> dict[str, float]:
-        """Run the design at `piece`, and return its figures (such as messages per write) by name, if any."""
+        """Simulate the reader's file `piece`, and return metrics such as messages per write, or {}."""
         return {}
 
 
 def describe_cap(points: int) -> str:
-    """Return "at most 3 of 8 points, unless your teacher has turned that rule off", for `points` = 8."""
+    """Describe the top score out of `points` if a main check fails: "at most 3 of 8 points, unless ..."."""
     return f"at most {cap_of(points)} of {points} points, {UNLESS_TURNED_OFF}"

@@ -124,7 +124,7 @@ class Exercise:
     @property
     @abstractmethod
     def released_file(self) -> Path:
-        """Return the file with the digests of what earlier versions gave to readers. It may not exist."""
+        """Return the TOML file with hashes of its files in past kvlab releases. It may not exist."""
 
     @property
     @abstractmethod
@@ -152,7 +152,7 @@ class Exercise:
         """Return all its hints, in the order in which the reader gets them."""
 
     def empty_verdict(self, piece: str | Path, seed: int, problem: Failure | None = None) -> Verdict:
-        """Return a verdict without results for the file at `piece`. `problem` says why no check ran."""
+        """Return a verdict with no results for the reader's file `piece`. `problem` says why no check ran."""
         return self.verdict_type(self.key, self.title, str(piece), seed, (), problem, points=self.points)
 
     # -- capabilities ----------------------------------------------------------------------------
@@ -195,10 +195,7 @@ class Exercise:
 
     @property
     def build_chapter(self) -> int | None:
-        """Return the number of the chapter that has this as its main coding exercise ("Build").
-
-        None for a project, a debugging case or an optional step of mydb.
-        """
+        """Return the number of the chapter whose main coding exercise this is, or None if there is none."""
         return None
 
     @property
@@ -223,7 +220,7 @@ class Exercise:
 
     @property
     def copies(self) -> Mapping[str, Path]:
-        """Return the files that another machine needs for a teacher's exercise, by destination, or {}."""
+        """Return the files that define a teacher's exercise, as {path in its folder: source}. Else {}."""
         return {}
 
     @property
@@ -237,10 +234,10 @@ class Exercise:
         return frozenset()
 
     def task_markdown(self, *, play: str = "", repair: str = "") -> str:
-        """Return the task as the reader gets it in letter.md, or "" if a lesson states the task.
+        """Return the text of the task for the reader (letter.md), or "" if a lesson states the task.
 
-        A debugging case says how to play its level and how to repair its bug. To word that differently,
-        pass a Markdown paragraph as `play` or `repair`.
+        Only debugging exercises use `play` and `repair`. Each is a Markdown paragraph that replaces the
+        default instruction for starting the game's level, or for editing the buggy file.
         """
         return ""
 
@@ -250,7 +247,7 @@ class Exercise:
         return [milestone for milestone in self.milestones if milestone.check]
 
     def milestone(self, name: str) -> Milestone:
-        """Return the milestone with this name, which must exist."""
+        """Return the milestone with this name. Raises StopIteration if there is none."""
         return next(milestone for milestone in self.milestones if milestone.name == name)
 
     def milestone_hints(self, name: str) -> list[ExerciseHint]:
@@ -262,9 +259,10 @@ class Exercise:
     def with_checkpoint(
         self, verdict: Verdict, before: Checkpoint | None, text: str, previous_text: str
     ) -> Verdict:
-        """Return the verdict with the checkpoint to save next. Without milestones, return it unchanged.
+        """Return the verdict with its checkpoint updated: a copy of the code at its last new milestone.
 
-        `before` is the checkpoint saved so far, or None to keep no checkpoint. `text` is the checked code.
+        `before` is the saved checkpoint, or None to keep none. `text` is the checked code.
         `previous_text` is the code that the reader began this exercise with, or "" for the starter.
+        An exercise without milestones returns the verdict unchanged.
         """
         return verdict

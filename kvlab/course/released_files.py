@@ -50,7 +50,7 @@ class Released(msgspec.Struct, forbid_unknown_fields=True):
 
 
 def released(exercise: Exercise) -> Released:
-    """Return the digests and check names that released versions had for this exercise."""
+    """Return the hashes of the exercise's files in past kvlab releases, and its checks' former names."""
     path = exercise.released_file
     found: Released = read_toml(path, Released) if path.exists() else Released()
     return found
@@ -95,7 +95,7 @@ def _head_with_example(exercise: Exercise, example_test: Path) -> str:
 
 
 def standalone(lesson: str) -> str:
-    """Return a lesson's Markdown for use without the site: with code included, and no links to docs/."""
+    """Return a lesson's Markdown for a workspace: expand its includes, and fix or drop website links."""
     lesson = CASE_LINK.sub(rf"(../../\1/{LETTER})", lesson)
     return with_includes(DOCS_LINK.sub(r"\1", DOCS_ADDRESS.sub("", lesson)))
 
@@ -115,7 +115,10 @@ def with_includes(lesson: str) -> str:
 
 
 def is_given(exercise: Exercise, name: str, text: str) -> bool:
-    """Return whether `text` is exactly the file `name` that kvlab gives out, or gave in a past release."""
+    """Return whether `text` is exactly the file `name` that kvlab gives out, or gave in a past release.
+
+    Today's lessons are compared with their source, so the output of `standalone` may not match.
+    """
     if name == exercise.piece:
         today: str | None = exercise.starter_text
     else:
@@ -124,7 +127,7 @@ def is_given(exercise: Exercise, name: str, text: str) -> bool:
 
 
 def is_starter(exercise: Exercise, text: str) -> bool:
-    """Return whether `text` is the exercise's starter, of any release, apart from layout and comments."""
+    """Return whether `text` is the starter of any release, apart from layout, comments and docstrings."""
     if is_given(exercise, exercise.piece, text) or same_code(text, exercise.starter_text):
         return True
     return has_released_content(exercise, exercise.piece, text)
@@ -143,7 +146,7 @@ def is_older(exercise: Exercise, text: str) -> bool:
 
 @lru_cache(maxsize=64)
 def docstring_digests(text: str) -> frozenset[str]:
-    """Return the digest of each docstring in this Python code, or none if it can't be parsed."""
+    """Return the hashes of this code's docstrings (of "" for a missing one). Empty if it can't be parsed."""
     try:
         nodes = ast.walk(ast.parse(text))
     except (SyntaxError, ValueError):
@@ -156,7 +159,7 @@ def docstring_digests(text: str) -> frozenset[str]:
 
 
 def checks_named(exercise: Exercise, names: Iterable[str]) -> list[str]:
-    """Resolve check names, which may be former ones or lack the prefix. Raises UserError if unknown."""
+    """Return each check's current full name, given a former one or one without "check_". Raises UserError."""
     known, before = exercise.check_names, released(exercise).checks
     found = []
     for name in names:

@@ -159,7 +159,7 @@ class Check(msgspec.Struct, frozen=True):
 
     @property
     def found_mistake(self) -> bool:
-        """Return whether the outcome is neither PASSED nor TO_DO. So NOT_TRIED and OURS count too."""
+        """Return whether the check neither passed nor hit unwritten code. A skipped or buggy check counts."""
         return self.outcome not in (CheckOutcome.PASSED, CheckOutcome.TO_DO)
 
 
@@ -189,7 +189,7 @@ class Checkpoint(msgspec.Struct, frozen=True):
 
     @property
     def passing_text(self) -> str:
-        """Return the saved code to compare a failing file with, or "" if it may have unfinished work."""
+        """Return the code that passed the last milestone, or "" if it may include work on the next one."""
         return "" if self.has_later_work else self.text
 
     @classmethod
@@ -220,7 +220,7 @@ class MilestoneProgress(msgspec.Struct, frozen=True):
 
     @property
     def current(self) -> MilestoneResult | None:
-        """Return the first milestone that doesn't pass, or None. A later one may pass only by accident."""
+        """Return the first milestone that doesn't pass, or None if all pass."""
         return next((milestone for milestone in self.milestones if not milestone.passed), None)
 
     @property
@@ -263,7 +263,7 @@ class BaseVerdict(msgspec.Struct, frozen=True, tag=True):
 
     @property
     def older(self) -> bool:
-        """Return whether the file began with the starter of an earlier version."""
+        """Return whether the reader's file is based on the starter code of an earlier kvlab release."""
         return False
 
     @property
@@ -411,12 +411,12 @@ class CheckStatus(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def passed(self) -> int:
-        """Return how many checks have passed so far. In mydb, count milestones instead."""
+        """Return how many checks have passed so far, or how many milestones if the exercise has those."""
         return self.outcomes.count(CheckOutcome.PASSED)
 
     @property
     def has_passed_its_own(self) -> bool:
-        """Return whether the first `own` milestones (at least one) have passed, and none has failed yet."""
+        """Return whether the `own` milestones that this exercise adds have passed, with no failure so far."""
         return 0 < self.own <= self.passed == len(self.outcomes)
 
 

@@ -147,9 +147,9 @@ def gradescope(
 
 
 def _gradescope_tests(verdict: Verdict) -> Iterator[dict[str, object]]:
-    """Yield a Gradescope test for each check. If the verdict has a `problem`, a test for that comes first.
+    """Yield a Gradescope test for each check, after one for the reason if the checks couldn't run.
 
-    If the score is capped, the first checks that pass get the points.
+    If the verdict's `score` is less than the number of passing checks, the first ones get the points.
     """
     if stuck := problem(verdict):
         yield {

@@ -18,7 +18,7 @@ _WITH_A_CHOICE = 2
 
 
 def general_rule(violation: v.Violation, chapter: int, *, has_siblings: bool) -> str:
-    """Return the sentence of the rule that this violation breaks in this chapter, or "" if it has none.
+    """Return the rule that this violation breaks, as a sentence for chapter number `chapter`, or "".
 
     `has_siblings` says that a read must return all concurrent writes, and not only the last one.
     """

@@ -29,7 +29,7 @@ def current_milestone(verdict: Verdict) -> Milestone | None:
 
 
 def shows_task(verdict: Verdict) -> bool:
-    """Return whether to show a required milestone's task, not its failure, as the reader hasn't begun it."""
+    """Return whether the reader hasn't begun the next required milestone. Then a report shows its task."""
     current = verdict.progress.current
     if current is None or not current.check or current.outcome is CheckOutcome.OURS:
         return False
@@ -70,7 +70,7 @@ def report_heading(verdict: Verdict) -> str:
 
 
 def so_far(result: Check | None) -> str:
-    """Describe in one line how the reader's file fails a milestone. "" if `result` is None or no failure."""
+    """Return one line on how a milestone's check has failed, or "" if `result` is None or has no failure."""
     if result is None or result.failure is None:
         return ""
     if (found := result.failure.counterexample) is not None:

@@ -23,10 +23,10 @@ def progress_from(results: Sequence[Check]) -> MilestoneProgress:
 def advance_checkpoint(
     progress: MilestoneProgress, milestones: Sequence[Milestone], before: Checkpoint, text: str, began_as: str
 ) -> MilestoneProgress:
-    """Return `progress` with the checkpoint to save after a check of the code `text`.
+    """Return `progress` with its checkpoint (a copy of the code) updated after a check of the code `text`.
 
-    That is `before`, unless it's empty or `text` reaches a new milestone. `is_begun` becomes False if the
-    next milestone has an example, isn't a regression, and the code shows no work on it yet.
+    The old checkpoint `before` stays, unless it's empty or `text` passes a new milestone. `is_begun` becomes
+    False if the next milestone has an example, has never passed, and the code shows no work on it yet.
     `milestones` are all those of the step. `began_as` is the code that the reader's file started from.
     """
     passed = tuple(one.name for one in takewhile(lambda one: one.passed, progress.milestones))

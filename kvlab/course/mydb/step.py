@@ -96,7 +96,7 @@ class MydbStep(DesignExercise, frozen=True, kw_only=True):
         return [*super().milestone_hints(name), code_hint]
 
     def check_of(self, milestone: Milestone) -> StepCheck:
-        """Return the milestone's check. An optional milestone gets one named "", with its own rule."""
+        """Return the check that the milestone belongs to, or a nameless placeholder if it's optional."""
         if not milestone.check:
             return StepCheck("", milestone.rule)
         return self.checks[self.check_names.index(milestone.check)]
@@ -114,9 +114,9 @@ class MydbStep(DesignExercise, frozen=True, kw_only=True):
         return [part for name in self.check_names if name in only for part in parts if part.check == name]
 
     def _parts_of(self, milestone: Milestone) -> Iterator[Part]:
-        """Yield the parts of a milestone, each of which can run on its own.
+        """Yield the units of work that check a milestone, each of which can run on its own.
 
-        A fuzzed milestone has one per seed, EARLIER has one per repeated milestone, and any other has one.
+        That is one per fuzzer seed, or one per earlier milestone that it runs again, or else only one.
         """
         from kvlab.fuzz.search import runs_per_seed
 
@@ -157,10 +157,10 @@ class MydbStep(DesignExercise, frozen=True, kw_only=True):
             check_run.demo = harness.first_run
 
     def stage_to_check(self, declared: Stage, piece: Path) -> Stage:
-        """Return `declared` without the features "conditions" and, unless this step checks it, "deletes".
+        """Return `declared`, the design's description of itself, without the features that this step ignores.
 
-        Before the ring's chapter, a design that doesn't place its keys counts as having them on all nodes.
-        It never raises for a missing feature, and ignores `piece`.
+        Those are compare-and-set and, unless the step checks it, delete. Before chapter 3, a design that
+        names no replicas counts as storing each key on all nodes. `piece` is unused.
         """
         not_asked = ("conditions",) if self.deletes else ("deletes", "conditions")
         stage = replace(declared, features=tuple(one for one in declared.features if one not in not_asked))
@@ -219,5 +219,5 @@ def mydb(number: int) -> MydbStep:
 
 
 def mydb_step(name: str) -> MydbStep:
-    """Return the step with this name, such as "mydb-5"."""
+    """Return the step with this name, such as "mydb-5". Raises ValueError if there is none."""
     return mydb(MYDB_STEPS.index(name) + 1)

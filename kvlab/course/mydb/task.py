@@ -49,7 +49,7 @@ class TaskFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """How far the checks go, where the letter doesn't say it."""
 
     def __post_init__(self) -> None:
-        """Raise ValueError if a name refers to no check, or if a check has no milestone."""
+        """Raise ValueError for an unknown check in `bad_day` or a milestone, or a check with no milestone."""
         checks = [check.name for check in self.checks]
         used = [milestone.check for milestone in self.milestones if milestone.check]
         if unknown := [name for name in (self.bad_day, *used) if name not in checks]:
@@ -59,7 +59,7 @@ class TaskFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 def read_task_file(path: Path) -> TaskFile:
-    """Read a step's file, with each $NAME from check_thresholds.py. Raises KvlabError for a mistake."""
+    """Parse a step's TOML file, replacing each $NAME by its check_thresholds.py value. Raises KvlabError."""
     try:
         text = Template(path.read_text(encoding="utf-8")).substitute(vars(check_thresholds))
         return msgspec.convert(tomllib.loads(text), TaskFile)

@@ -141,7 +141,7 @@ class Piece(Exercise, msgspec.Struct, frozen=True, forbid_unknown_fields=True, k
         return frozenset(re.findall(r"^(?:class|def|async def) (\w+)", self.starter_text, re.MULTILINE))
 
     def runs_in(self, stage: int) -> bool:
-        """Return whether kvlab's database, as it is after chapter number `stage`, uses this piece."""
+        """Return whether kvlab's database, as it is after chapter number `stage`, uses this module."""
         return self.number <= stage <= (self.last_stage or stage)
 
     def file(self, name: str) -> Path:
@@ -162,7 +162,7 @@ class Piece(Exercise, msgspec.Struct, frozen=True, forbid_unknown_fields=True, k
 
     @property
     def older(self) -> str:
-        """Return the advice for a reader whose file began with the starter of an earlier version."""
+        """Return a message that tells the reader how to replace a file based on an outdated starter."""
         return (
             f"Your {self.piece} began with an earlier version of this chapter, and the lesson may use other "
             f"names. `kvlab reset {self.number}` gives you today's starter, and keeps your file next to it"
@@ -170,10 +170,7 @@ class Piece(Exercise, msgspec.Struct, frozen=True, forbid_unknown_fields=True, k
 
 
 def rule_and_likely(text: str) -> tuple[str, str]:
-    """Return the rule (first paragraph) and the likely mistake from a check's docstring.
-
-    The mistake is the paragraph after "Likely: ", or "" if there is none.
-    """
+    """Split a check's docstring into its rule (first paragraph) and the mistake after "Likely: ", or ""."""
     rule, *others = (" ".join(part.split()) for part in text.split("\n\n"))
     likely = next((other for other in others if other.startswith("Likely: ")), "")
     return rule, likely.removeprefix("Likely: ")

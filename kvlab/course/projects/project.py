@@ -138,8 +138,8 @@ class Project(DesignExercise, frozen=True, kw_only=True):
     def stage_to_check(self, declared: Stage, piece: Path) -> Stage:
         """Return a copy of `declared`, the design's description of itself, fitted to this project.
 
-        The copy has no promises, the project's `replicas_min`, and delete or cas only if they're required.
-        Raises PieceError if the design lacks a required `cas`, `delete` or `context` parameter.
+        It claims no guarantees, has the project's `replicas_min`, and has delete or cas only if required.
+        Raises PieceError for the file `piece` if it lacks a required `cas`, `delete` or `context` parameter.
         """
         if self.cas and not declared.conditions:
             shape = "async def cas(self, key, old, new)"
@@ -201,7 +201,7 @@ class Case(Project, frozen=True, kw_only=True):
         return [*level, "## Repair it", self.needs_line, repair, *uses]
 
     def measure(self, piece: Path, seed: int) -> dict[str, float]:
-        """Return no figures: all repairs of one starter would have about the same."""
+        """Return no metrics, because all fixes of the same buggy file would perform about the same."""
         return {}
 
 

@@ -124,12 +124,12 @@ class ProjectFile(Requirements, frozen=True, kw_only=True):
 
     @property
     def features(self) -> tuple[str, ...]:
-        """Return which of these features a design must have: "conditions" (cas), "contexts" (siblings)."""
+        """Return the required features: "conditions" for compare-and-set, "contexts" for causal contexts."""
         asked = {"conditions": self.cas, "contexts": self.has_siblings}
         return tuple(feature for feature, is_asked in asked.items() if is_asked)
 
     def varies(self, check: ProjectCheck) -> bool:
-        """Return whether a check's scenario also runs with other keys and values (default: in cases)."""
+        """Return whether the check has a scenario that must also run with other keys and values."""
         is_wanted = bool(self.starter) if check.vary is None else check.vary
         return is_wanted and bool(check.scenario)
 
@@ -174,7 +174,7 @@ def _validate_top_level(settings: ProjectFile) -> None:
 
 
 def _judges_siblings(check: ProjectCheck) -> bool:
-    """Return whether this check would notice a lost sibling."""
+    """Return whether this check would notice that a design loses one of several concurrent writes."""
     return check.trial is CheckKind.RANDOM or bool(re.search(rf"check\s+{SIBLINGS}", check.scenario))
 
 
@@ -230,7 +230,7 @@ def _validate_scenario(settings: ProjectFile, index: int) -> None:
 
 
 def _validate_attack(settings: ProjectFile, index: int) -> None:
-    """Raise Mistake if the attack `settings.casts[index]` names an unknown check, fault or server."""
+    """Raise Mistake if the fault search `settings.casts[index]` has an invalid check, fault or server."""
     attack = settings.casts[index]
     names = [check.name for check in settings.checks]
     nodes = [f"n{number}" for number in range(1, settings.nodes + 1)]
@@ -244,7 +244,7 @@ def _validate_attack(settings: ProjectFile, index: int) -> None:
 
 
 def _validate_attack_scenario(settings: ProjectFile, index: int) -> None:
-    """Raise Mistake if the scenario of the attack `settings.casts[index]` can't run on every design."""
+    """Raise Mistake if the scenario in `settings.casts[index]` can't run on every design."""
     from kvlab.course.projects.attacks.scenario import problem_in  # a list of projects needs no simulator
 
     if problem := problem_in(settings.casts[index], settings.nodes, settings.features):

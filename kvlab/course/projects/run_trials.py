@@ -49,9 +49,9 @@ TRIALS: dict[CheckKind, Callable[[CheckRun, ProjectCheck], None]] = {
 def run_trials(
     check_run: CheckRun, check: ProjectCheck, attacks: Sequence[AttackSpec], starter_text: str
 ) -> None:
-    """Run one check of a project: its scripted tests, the `attacks` that name it, then any fuzzing.
+    """Run one check of a project: its scripted tests, the fault searches in `attacks` for it, any fuzzing.
 
-    Raises CheckFailed. `starter_text` is the code that the reader began with, which the attacks need.
+    Raises CheckFailed. The searches prefer message types that the starter's code, `starter_text`, lacks.
     """
     for trial in (check.trial, *check.also):
         if trial is not CheckKind.RANDOM:

@@ -33,7 +33,7 @@ def run_milestone(harness: Harness, step: int, name: str) -> None:
 
 
 def repeat_milestone(harness: Harness, step: int, milestone: Milestone) -> None:
-    """Run an earlier step's milestone, and drop its measurement. A CheckFailed names that step."""
+    """Rerun a milestone of the earlier step `step`, keeping no measurement. A CheckFailed names that step."""
     try:
         run_milestone(harness, step, milestone.name)
     except CheckFailed as failure:
