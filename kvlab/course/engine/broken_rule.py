@@ -17,10 +17,10 @@ from kvlab.promises import GUARANTEES
 def with_broken_rule(
     found: Counterexample, suite: CheckSuite, check_rule: str, failure: CheckFailed
 ) -> Counterexample:
-    """Return a copy of `found` that says what the check tests (`.check`) and what was broken (`.rule`).
+    """Return a copy of `found` with two sentences: what the check tests (`.check`), what broke (`.rule`).
 
-    They can differ: a check of speed may find a wrong value. `.rule` is "" if unknown.
-    `.check` is `check_rule`, or the rule of an earlier chapter's check if that one failed.
+    They can differ: a check of speed may find a wrong value. If `.rule` is unknown, it's "", and the headline
+    may say more. `.check` is `check_rule`, unless `failure` comes from an earlier chapter's check.
     """
     violation = found.violation  # a replay may have made it more exact than the failure's
     source, check = failure.earlier_check or ("", check_rule)
@@ -34,7 +34,7 @@ def with_broken_rule(
 
 
 def _general_rule(suite: CheckSuite, violation: v.Violation) -> str:
-    """Return a sentence that states the guarantee or exercise-wide rule that was violated. "": unknown."""
+    """Return a sentence that states the violated guarantee or exercise-wide rule, or "" if it's unknown."""
     if isinstance(violation, v.BrokenPromise) and (meaning := GUARANTEES.get(violation.promise)):
         return f"{meaning[0].upper()}{meaning[1:]}."
     return suite.general_rule(violation)

@@ -40,17 +40,17 @@ class Part(msgspec.Struct, frozen=True):
 
     @property
     def group(self) -> str:
-        """Return the name of its milestone, or else of its check. Parts of one group show as one result."""
+        """Return the name of this part's milestone, or else of its check. A group shows as one result."""
         return self.milestone or self.check
 
     @property
     def is_optional(self) -> bool:
-        """Return whether its result has no effect on the points."""
+        """Return whether this part of the checks is ungraded, so its result doesn't affect the points."""
         return not self.check
 
     @property
     def name(self) -> str:
-        """Return its unique name within the exercise, under which its result is stored."""
+        """Return "group/index", the unique key under which the result of this part of a check is stored."""
         return f"{self.group}/{self.index}"
 
 
@@ -70,16 +70,16 @@ def combine_results(results: Sequence[Check]) -> Check:
 
 
 def result_of_check(spec: CheckSpec, results: Sequence[Check]) -> Check:
-    """Return the overall result of the check `spec`. Ignore the results of other checks' parts."""
+    """Combine the `results` of the parts of the check `spec` into one. Ignore those of other checks."""
     result = combine_results([result for result in results if result.name == spec.name])
     return replace(result, rule=spec.rule, milestone="" if result.passed else result.milestone)
 
 
 def slowest(hotspots: Iterable[Hotspot | None], seconds: float = 0) -> Hotspot | None:
-    """Return the function with the most steps, summed over `hotspots`, or None if it's under `SLOW_STEPS`.
+    """Sum these profiler samples by function. Return the costliest, or None if it's under `SLOW_STEPS` steps.
 
-    Once the current part of a check has run for `LONG_S` `seconds`, the threshold is `COSTLY_STEPS`.
-    A final verdict passes 0, so it's the same on each machine.
+    `seconds` is how long the check has been running. From `LONG_S` on, the threshold drops to `COSTLY_STEPS`.
+    Leave it at 0 for a final result, which must not depend on the machine's speed.
     """
     calls: Counter[str] = Counter()
     steps: Counter[str] = Counter()

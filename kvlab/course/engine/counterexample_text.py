@@ -69,9 +69,9 @@ def in_color(rows: Sequence[Row]) -> list[tuple[str, str]]:
 
 
 def _largest_chart(check: Check, found: Counterexample, columns: int, rows: int | None) -> list[Row]:
-    """Return the largest chart of the check's measurement that fits on a screen next to the counterexample.
+    """Return the largest chart of the check's measurement that leaves room for the counterexample `found`.
 
-    Return [] if there is no measurement, it meets its goal, or no chart fits. `rows=None`: any height fits.
+    Return [] if no chart fits, or unless a measurement misses its goal. `rows=None` means unlimited height.
     """
     measurement = check.measurement
     if measurement is None or measurement.value <= measurement.goal:

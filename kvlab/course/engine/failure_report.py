@@ -120,7 +120,7 @@ def merge_waits(lines: Sequence[Command]) -> list[Command]:
 def _counterexample(
     check_run: CheckRun, failure: CheckFailed, commands: Sequence[Command], piece: Path, explains: bool
 ) -> Counterexample:
-    """Return a failure's counterexample. With `explains`, replay `commands` to find the lines at fault."""
+    """Return a failure's counterexample. With `explains`, replay its `commands` to find the faulty code."""
     found = failure.counterexample or unexplained(failure.violation, piece)
     if explains and failure.replays and failure.outcome not in (CheckOutcome.TO_DO, CheckOutcome.OURS):
         config = failure.config or check_run.config
@@ -140,9 +140,9 @@ def _counterexample(
 
 
 def _situation_sentence(failure: CheckFailed, has_events: bool) -> str:
-    """Return the failure's situation, such as which servers were down, as a sentence for its report.
+    """Return `failure.story`, such as which servers were down, as a sentence for the failure's report.
 
-    Return "" if nothing was special, or for a random run whose report lists its events (`has_events`).
+    Return "" for a default story, or for a fuzzer's run whose report already lists its events (`has_events`).
     """
     story = failure.story
     if not story or story in (CALM, AS_WRITTEN) or (failure.is_random and has_events):
@@ -152,7 +152,7 @@ def _situation_sentence(failure: CheckFailed, has_events: bool) -> str:
 
 
 def _abridged_lines(lines: Sequence[str], is_unshrunk_random_run: bool) -> tuple[str, ...]:
-    """Cut a long scenario's middle and its long lines. Return () for a long, unshrunk random run."""
+    """Shorten a scenario for display: omit its middle, truncate long lines. A long unshrunk run gives ()."""
     if len(lines) > CALL_LOG_MAX and is_unshrunk_random_run:
         return ()  # the mistake can be anywhere in a run that wasn't shortened, so its end says nothing
     if len(lines) > CALL_LOG_MAX:

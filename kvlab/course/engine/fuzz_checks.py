@@ -27,7 +27,7 @@ OUTCOMES = {Kind.BROKEN: CheckOutcome.RAISED, Kind.OURS: CheckOutcome.OURS}
 def random_runs(check_run: CheckRun, spec: CheckSpec) -> None:
     """Fuzz the design for the required guarantees, under the faults of the check `spec`.
 
-    Raises CheckFailed if a run fails, or if no run could decide one of the guarantees.
+    Raises CheckFailed if a run fails, or if a guarantee was inconclusive in all runs.
     """
     config = with_promises(check_run.config, check_run.requirements.promises, spec)
     if undecided := fuzz(check_run, config, fuzz_seeds(check_run, spec)):
@@ -35,7 +35,7 @@ def random_runs(check_run: CheckRun, spec: CheckSpec) -> None:
 
 
 def with_promises(config: ClusterConfig, names: Sequence[str], spec: CheckSpec) -> ClusterConfig:
-    """Return a config whose design promises only `names` and `DENIED`, each despite `spec.faults`."""
+    """Return a config that fuzzes only the guarantees `names` and failed-is-failed, under `spec.faults`."""
     promises = tuple(Promised(name, spec.faults) for name in (*names, DENIED))
     return replace(config, stage=replace(stages.find(config.stage), promises=promises))
 
@@ -51,8 +51,8 @@ def fuzz(
 ) -> CheckFailed | None:
     """Run the fuzzer with these seeds, and raise CheckFailed at the first run that fails.
 
-    Return None if all is well, or an unraised CheckFailed if no run could decide one of the guarantees.
-    With `assume_seconds`, the fuzzer takes each number in the design's code as a possible timer in seconds.
+    If a guarantee was inconclusive in all runs, return a CheckFailed without raising it. Else return None.
+    With `assume_seconds`, the fuzzer also tries each number in the design's code as a timer in seconds.
     """
     tally = FuzzStatistics(stages.find(config.stage))
     with closing(search(config, seeds, sizes=(), graded=True, assume_seconds=assume_seconds)) as runs:

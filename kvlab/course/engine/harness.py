@@ -88,7 +88,7 @@ class CheckFailed(Exception):
 
 
 def crashed(error: PieceError | events.NodeFault, story: str, lines: Sequence[Command]) -> CheckFailed:
-    """Return the CheckFailed for an error in the reader's code. An unwritten method counts as "to do".
+    """Return the CheckFailed for an error in the reader's code. Its outcome is TO_DO for an unwritten method.
 
     `story` describes the situation, and `lines` are the scenario commands that reproduce the error.
     """
@@ -99,7 +99,7 @@ def crashed(error: PieceError | events.NodeFault, story: str, lines: Sequence[Co
 
 
 def no_answer(result: Result, client: str = "") -> v.NoAnswer:
-    """Return the violation for a request that failed or got no response."""
+    """Return the violation for a request that failed or got no response. `client` names its sender."""
     return v.NoAnswer(
         key=v.text(result.key),
         node=result.via,
@@ -111,7 +111,7 @@ def no_answer(result: Result, client: str = "") -> v.NoAnswer:
 
 
 def too_slow(result: Result, limit_ms: float, client: str = "") -> v.TooSlow:
-    """Return the violation for a request whose response took longer than the limit."""
+    """Return the violation for a response that took longer than `limit_ms`. `client` names the requester."""
     key, took_ms = v.text(result.key), result.took_ms
     return v.TooSlow(
         key=key, node=result.via, client=client, request=result.kind, took_ms=took_ms, limit_ms=limit_ms
@@ -137,8 +137,8 @@ class CheckRun:
     ) -> None:
         """Set up the state of one check, whose clusters will all have this `config`.
 
-        `seed` chooses keys and values (None: the config's seed).
-        `earlier` has older versions of the reader's file, so a report can prefer the lines that changed.
+        `seed` chooses the random keys and values (None: the config's seed).
+        `earlier` has older versions of the checked file. A failure's report suspects changed lines first.
         """
         self.earlier = earlier
         self.requirements, self.config = requirements, config
@@ -157,9 +157,9 @@ class CheckRun:
 
     @contextmanager
     def afterwards(self) -> Iterator[None]:
-        """Wrap the work on a failure's report, so that it can't change the check's outcome.
+        """Isolate a block that shrinks or explains a failure, so that it can't change the check's outcome.
 
-        The block gets its own step budget. An exception ends it silently, and is noted in `self.no_steps`.
+        The block gets its own step budget. An exception is suppressed, and recorded in `self.no_steps`.
         """
         try:
             with METER.apart():
@@ -194,9 +194,9 @@ class CheckRun:
             self.printed += cluster.world.print_log.prints()
 
     def require_service(self) -> None:
-        """Raise the first failed or slow request's CheckFailed, if under `ok_percent` were answered in time.
+        """Check availability: raise CheckFailed if under `ok_percent` of the requests were served in time.
 
-        Requests with and without faults are judged separately. If both pass, forget those with faults.
+        Requests under faults are counted and judged separately. Their count is reset if this check passes.
         """
         for tally in (self.calm, self.troubled):
             served = tally.asked - len(tally.misses)
@@ -241,7 +241,7 @@ class CheckedCluster:
             self._faults.append(event)
 
     def failure(self, violation: v.Violation, *ending: Command, key: Key | None = None) -> CheckFailed:
-        """Return a CheckFailed with the commands so far, followed by `ending`, which shows the violation.
+        """Build a CheckFailed whose scenario is the commands so far plus `ending`, such as an `Expect`.
 
         Pass `key` if only that key matters. The report may then omit the requests for other keys.
         """
@@ -276,7 +276,7 @@ class CheckedCluster:
             self.raise_if_failed(None if isinstance(command, Expect) else self.last_step.failure)
 
     def overlap(self, *timeline: At) -> None:
-        """Run commands concurrently: each starts at its own time, even if the one before still runs."""
+        """Run commands concurrently, each after its own delay, and wait for all. Raises CheckFailed."""
         commands = [*timeline, Wait(1)]  # so the next `at` line begins a new timeline
         self.lines += commands
         lines = tuple(Line(number, str(command), command) for number, command in enumerate(commands, 2))
@@ -328,7 +328,7 @@ class CheckedCluster:
     # -- customers -------------------------------------------------------------------------------
 
     def new_keys(self, count: int) -> list[Key]:
-        """Choose random keys that this cluster hasn't used, and expect each to be missing."""
+        """Return `count` random unused keys. Until they're written, a correct read must find no value."""
         kind = b"card" if self.requirements.cas else b"cart"
         unused = [key for number in range(1, 1000) if (key := b"%b:%d" % (kind, number)) not in self._latest]
         keys = self.check_run.random.sample(unused, count)
@@ -336,7 +336,7 @@ class CheckedCluster:
         return keys
 
     def new_value(self) -> bytes:
-        """Return a random value. It's unique in this cluster if a command has run since the last call."""
+        """Return a random value to write. It includes the number of commands so far, to make it unique."""
         random, number = self.check_run.random, len(self.lines)
         if self.requirements.cas:
             return b"%d.%02d" % (random.randrange(1, 100) + 100 * (number // 100), number % 100)
@@ -347,7 +347,7 @@ class CheckedCluster:
         return [*self._latest.setdefault(key, {None: ()}).values(), *self.maybe[key]]
 
     def is_right(self, key: Key, found: Value) -> bool:
-        """Return whether a read may find this value. Only `check all-siblings` notices a missing sibling."""
+        """Return whether a correct read of `key` may return `found`. Some siblings may be missing from it."""
         right = self.allowed_reads(key)
         if found and self.requirements.has_siblings:
             return set(found) <= {value for values in right for value in values}
@@ -373,7 +373,7 @@ class CheckedCluster:
         return result
 
     def try_stale_cas(self, key: Key, via: NodeName, old: Value) -> None:
-        """If `old` is surely outdated, send a cas that expects it. Raises CheckFailed if that succeeds."""
+        """If `old` is stale for `key`, send a compare-and-set on it. Raises CheckFailed if that succeeds."""
         if old in self.allowed_reads(key):
             return
         current = v.texts(self.allowed_reads(key)[0])
@@ -398,13 +398,13 @@ class CheckedCluster:
         return result
 
     def _allow_unseen_siblings(self, put: Put) -> None:
-        """Read the put's key. The put won't replace what that read misses, so let later reads find it."""
+        """Read the key before a put. Values that this read misses survive the put, so keep allowing them."""
         seen = self.ask(Get(put.key, put.via)).values
         latest = self._latest[put.key].values()
         self.maybe[put.key] += [values for values in latest if not set(values) <= set(seen)]
 
     def read(self, key: Key, via: NodeName) -> Result:
-        """Get a key through a node. Raises CheckFailed if the value is wrong."""
+        """Get a key through a node. Raises CheckFailed on a wrong value. Errors only lower availability."""
         result, right = self._timed_request(Get(key, via)), self.allowed_reads(key)
         if result.outcome is Outcome.OK and not self.is_right(key, result.values):
             self.lines.pop()  # the `expect` is that read. A second one might find it repaired
@@ -431,9 +431,9 @@ class CheckedCluster:
     # -- agreeing --------------------------------------------------------------------------------
 
     def agree(self) -> None:
-        """Wait, without reading, until all running replicas store the same. Raises CheckFailed on a timeout.
+        """Wait until the running replicas of each key store the same valid value, or raise CheckFailed.
 
-        Later reads must find the agreed values. Do nothing if the exercise doesn't require convergence.
+        It sends no gets. Later reads must find these values. Do nothing unless convergence is required.
         """
         if SAME not in self.requirements.promises:
             return
@@ -443,12 +443,12 @@ class CheckedCluster:
             self.wait(LOOK_MS)
         if (failure := self._first_wrong_copy()) is not None:
             raise failure
-        self._latest = {key: self._agreed_value(key) for key in self._latest}
+        self._latest = {key: self._agreed_entry(key) for key in self._latest}
 
-    def _agreed_value(self, key: Key) -> dict[NodeName | None, Value]:
-        """Return a converged key's new entry for `_latest`: `{None: value}`, where None means "on all nodes".
+    def _agreed_entry(self, key: Key) -> dict[NodeName | None, Value]:
+        """Return `{None: value}` with the value that a key's replicas agree on. None means "on all nodes".
 
-        If no running node has a copy to compare, return its current entry.
+        This is the key's new entry in `self._latest`. If no replica is running, return its current entry.
         """
         copies = self.copies(key)
         return {None: copies[0][1]} if copies else self._latest[key]  # all its replicas may be dead
@@ -485,7 +485,7 @@ class CheckedCluster:
         return b"".join(key + row for table in TABLES for key, row in disk.kept(table).items())
 
     def keepers(self, key: Key) -> list[NodeName]:
-        """Return the running servers that have this key in their `store`."""
+        """Return the running servers that have a value for this key in their `store`."""
         return [node for node, value in self.stored(key) if value]
 
     def _first_wrong_copy(self) -> CheckFailed | None:

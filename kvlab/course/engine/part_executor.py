@@ -28,7 +28,7 @@ class Executor:
     """Runs each part when its result is wanted. `verify` raises PieceError if the piece has cheated."""
 
     def __init__(self, runner: PartRunner, verify: Callable[[], object]) -> None:
-        """Use `runner` for the parts of checks. `verify` runs after each, and raises if the file cheated."""
+        """Run parts of checks with `runner`. After each, `verify` raises if the design patched kvlab."""
         self.runner, self.verify = runner, verify
         self.results: dict[str, Check] = {}
         """By the name of their part. A part that has one doesn't run again."""
@@ -51,7 +51,7 @@ class Executor:
         return self.results[part.name]
 
     def run(self, part: Part, on_activity: Callable[[Activity], object]) -> Check:
-        """Run a part and return its result. `on_activity` gets progress. Raises PieceError on cheating."""
+        """Run a part of a check, and return its result. `on_activity` gets progress. `verify` may raise."""
         began = told_at = time.monotonic()
 
         def report_if_due() -> None:
@@ -69,7 +69,7 @@ class Executor:
         return result
 
     def explained(self, part: Part) -> Check:
-        """Return a part's result, with any failure shrunk and traced. Raises PieceError on cheating."""
+        """Return a part's result, with any failure minimized and traced to its lines. `verify` may raise."""
         result = self.runner.explained(part)
         self.verify()
         return result

@@ -15,10 +15,10 @@ from kvlab.world.print_capture import Prints
 
 
 def still_valid(known: PartResults, text: str) -> dict[str, Check]:
-    """Return the cached results that also hold for the file's new `text`, by the name of their part.
+    """Return the cached check results that still apply to the file's new source `text`, by part name.
 
-    If the code changed, none do. If only comments or layout did, failures such as crashes are dropped.
-    Other failures keep the old text's digest, which shows that their traces have old line numbers.
+    If the code changed, none do. If only comments or layout did, drop those that `depends_on_line_numbers`.
+    Other failures keep their old `digest`, to mark that the line numbers in their traces need a refresh.
     """
     if known.text == text:
         return dict(known.results)
@@ -43,7 +43,7 @@ def differs_only_in_layout(old: str, new: str) -> bool:
 
 
 def depends_on_line_numbers(result: Check) -> bool:
-    """Return whether a result is a failure, such as a crash, that moving a line makes outdated."""
+    """Return whether a result is invalid once lines move: a crash, or a failure with no counterexample."""
     found = result.failure.counterexample if result.failure else None
     return not result.passed and (found is None or isinstance(found.violation, v.Crash))
 

@@ -51,8 +51,8 @@ def run_checks(
 ) -> Iterator[Check]:
     """Load the design in the file `piece`, and return an iterator that runs each check and yields its result.
 
-    `only` names the checks to run (None: all). With `shrinks`, a failure is minimized and traced.
-    `previous_text` and `passing_text` are older versions of the file, as for `PartRunner`.
+    `only` names the checks to run (None: all). With `shrinks`, a failure is minimized and traced to lines.
+    `previous_text` and `passing_text` are older versions of the file. Reports suspect changed lines first.
     Raises PieceError at once if the file has no valid node, and UserError for an unknown file or check.
     """
     names = [spec.name for spec in suite.checks]
@@ -76,10 +76,10 @@ class PartRunner:
     def __init__(
         self, suite: CheckSuite, piece: Path, seed: int, previous_text: str = "", passing_text: str = ""
     ) -> None:
-        """Load the design in `piece`. Raises UserError if it's missing, and PieceError if it's invalid.
+        """Load the design in the file `piece`. Raises UserError if it's missing, and PieceError if invalid.
 
-        A report prefers the lines that are new since `previous_text`, which the file began as. Even more, it
-        prefers those since `passing_text`, the file at its last new milestone. Neither changes an outcome.
+        The two texts only affect reports, which suspect changed lines first. `previous_text` is the file at
+        the start of the exercise. `passing_text` is the file when it last passed a new milestone.
         """
         self._suite, self._piece, self._seed = suite, piece, seed
         self._config = cluster_of(suite, piece, seed)
@@ -197,7 +197,7 @@ def cluster_of(suite: CheckSuite, piece: Path, seed: int) -> ClusterConfig:
 
 
 def _out_of_steps(error: PieceError, before: CheckFailed | None) -> CheckFailed:
-    """Return the "endless" failure of a check whose step budget ran out with this `error`.
+    """Return the failure, with outcome ENDLESS, of a check whose step budget ran out with this `error`.
 
     `before` is the failure that the check itself found. It's changed in place and returned.
     Pass None if the check passed anyway, as it can when the reader's code catches the error.

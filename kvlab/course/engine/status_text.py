@@ -13,9 +13,9 @@ SHRINKING = "A random run has failed. Making it short enough to read ..."
 
 
 def so_far(status: CheckStatus, *, has_milestones: bool, is_chapter: bool = True) -> str:
-    """Return the sentence that says how many checks or milestones have passed so far.
+    """Return a progress message such as "3 of 8 checks pass so far.", or "milestones" if `has_milestones`.
 
-    Without `is_chapter`, the exercise is called a step.
+    `is_chapter` only decides whether the message calls the exercise a "chapter" or a "step".
     """
     noun = "milestones" if has_milestones else "checks"
     if status.passed == status.total:
@@ -29,7 +29,7 @@ def so_far(status: CheckStatus, *, has_milestones: bool, is_chapter: bool = True
 
 
 def now_checking(status: CheckStatus) -> str:
-    """Return "Now checking" with any count of runs, or "Now the optional one" after the required checks."""
+    """Return the label of the running check, such as "Now checking (3 of 20 random runs done)"."""
     if len(status.outcomes) == status.total:
         return "Now the optional one"
     if status.runs <= 1:
@@ -48,7 +48,7 @@ def about_hotspot(hotspot: Hotspot) -> str:
 
 
 def elapsed(seconds: float) -> str:
-    """Format the seconds that the checks have run, or return "" during the first few."""
+    """Format the checks' running time as a suffix such as " 7 s", or as "" below `SHOWN_FROM_S`."""
     return f" {int(seconds)} s" if seconds >= SHOWN_FROM_S else ""
 
 
@@ -59,7 +59,7 @@ def progress_bar(status: CheckStatus) -> str:
 
 
 def has_final_headline(found: Counterexample) -> bool:
-    """Return whether a counterexample's headline will stay the same once its failure is traced."""
+    """Return whether a counterexample's headline can be shown early, because a replay won't change it."""
     if isinstance(found.violation, v.Crash) and found.violation.is_a_bad_result:
         return False
     return not found.is_random and not isinstance(found.violation, v.FailedExpectation | v.BrokenPromise)

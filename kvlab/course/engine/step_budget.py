@@ -48,7 +48,7 @@ class Meter:
     """
 
     def __init__(self) -> None:
-        """Create a counter for the steps of the reader's code. It has no budget until `begin`."""
+        """Create a counter of steps: the calls and loop iterations of a design. `begin` sets its budget."""
         self._batch: list[bool] = []
         # An `__iter__` of ours could meet a RecursionError, which would end the chain for good.
         in_turns: list[Iterable[bool]] = [self._batch, map(Meter._end_batch, repeat(self))]
@@ -60,7 +60,7 @@ class Meter:
         self.begin("", 0)
 
     def begin(self, file: str, steps: int) -> None:
-        """Reset the budget to this many steps, for the code of this file."""
+        """Reset the budget to `steps` calls and loop iterations, for the code in the file with this path."""
         self._file, self._steps, self.left = file, steps, steps
         self._stretch = steps // STRETCHES
         self._batch_size = max(1, min(BATCH_MAX, self._stretch // 100))
@@ -81,7 +81,7 @@ class Meter:
 
     @contextmanager
     def pulsing(self, pulse: Callable[[], object]) -> Iterator[None]:
-        """Call `pulse` regularly while the reader's code runs in this block, so a slow run isn't killed."""
+        """Call `pulse` regularly while the design's code runs in this block, such as to report progress."""
         before, self._pulse = self._pulse, pulse
         try:
             yield
@@ -121,7 +121,7 @@ class Meter:
         raise StopIteration
 
     def wait(self) -> bool:
-        """Charge an `await` or a message to the budget, and restart the limit on steps without an `await`.
+        """Charge an `await` or a sent message to the step budget, and reset the endless loop detector.
 
         Return True, so that the instrumented code can put `wait() and` before an expression.
         """
@@ -166,15 +166,15 @@ class CountedHost(NodeHost):
 
     @classmethod
     def watchdog(cls, config: ClusterConfig) -> AbstractContextManager[object]:
-        """Return a context that does nothing. The step budget ends endless loops without the real clock."""
+        """Disable the wall-clock watchdog with a no-op context. The step budget ends endless loops."""
         return nullcontext()
 
     def run_file(self, tasks: Tasks) -> ModuleType:
-        """Execute the design's file with step counters compiled in, and return its module."""
+        """Execute the design's file with step counters, for the node that owns `tasks`. Return its module."""
         return run_counted(Path(self.stage.file), tasks)
 
     def _send(self, to: NodeId, frame: Frame, question: str = "") -> None:
-        """Send a message to a peer, and charge it to the step budget."""
+        """Send a message, and charge it to the step budget. In a reply, `question` is the request's ID."""
         if not self.dead:  # after a flood, a loop that only sends must still count as one without an `await`
             METER.wait()
         super()._send(to, frame, question)
@@ -183,7 +183,7 @@ class CountedHost(NodeHost):
 def run_counted(path: Path, tasks: Tasks | None = None) -> ModuleType:
     """Execute a design's file with step counters compiled in, and return its module. Raises PieceError.
 
-    `tasks` belongs to the node that will run the code. Pass None if you only inspect the module.
+    `tasks` manages the coroutines of the node that will run it. Pass None if you only inspect the module.
     """
     counters = {
         _TICKS: METER.ticks,
@@ -204,21 +204,21 @@ def _compile_with_counters(text: str, path: str) -> CodeType:
             case ast.FunctionDef() | ast.AsyncFunctionDef():
                 calls = ast.Subscript(ast.Name(_CALLS, ast.Load()), ast.Constant(node.name), ast.Store())
                 count = ast.AugAssign(calls, ast.Add(), ast.Constant(1))
-                step = ast.Expr(_call_node(_STEP, node))
+                step = ast.Expr(_call_ast(_STEP, node))
                 node.body[:0] = ast.copy_location(count, node), ast.copy_location(step, node)
             case ast.For() | ast.comprehension(is_async=0):
-                node.iter = _call_node(_LOOP, node.iter, node.iter, ast.Name(_TICKS, ast.Load()))
+                node.iter = _call_ast(_LOOP, node.iter, node.iter, ast.Name(_TICKS, ast.Load()))
             case ast.While() | ast.AsyncFor():
-                node.body.insert(0, ast.copy_location(ast.Expr(_call_node(_STEP, node)), node))
+                node.body.insert(0, ast.copy_location(ast.Expr(_call_ast(_STEP, node)), node))
             case ast.comprehension():
-                node.ifs.insert(0, _call_node(_STEP, node.iter))
+                node.ifs.insert(0, _call_ast(_STEP, node.iter))
             case ast.Lambda():
-                node.body = ast.BoolOp(ast.And(), [_call_node(_STEP, node), node.body])
+                node.body = ast.BoolOp(ast.And(), [_call_ast(_STEP, node), node.body])
             case ast.Await():
-                node.value = ast.BoolOp(ast.And(), [_call_node(_WAIT, node), node.value])
+                node.value = ast.BoolOp(ast.And(), [_call_ast(_WAIT, node), node.value])
     return compile(ast.fix_missing_locations(tree), path, "exec", dont_inherit=True)
 
 
-def _call_node(name: str, at: ast.AST, *arguments: ast.expr) -> ast.expr:
+def _call_ast(name: str, at: ast.AST, *arguments: ast.expr) -> ast.expr:
     """Return the syntax tree of a call to `name`, with the source position of `at`."""
     return ast.copy_location(ast.Call(ast.Name(name, ast.Load()), [*arguments], []), at)

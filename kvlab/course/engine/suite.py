@@ -41,7 +41,7 @@ class CheckSuite(Requirements, frozen=True, kw_only=True):
 
     @abstractmethod
     def stage_to_check(self, declared: Stage, piece: Path) -> Stage:
-        """Return `declared`, the design's description of itself, without what this suite doesn't check.
+        """Return `declared`, the features that a design says it has, adjusted to what this suite checks.
 
         May raise PieceError, which names the file `piece`, if the design lacks a required method.
         """
@@ -58,7 +58,7 @@ class CheckSuite(Requirements, frozen=True, kw_only=True):
 
     @property
     def text_to_repair(self) -> str:
-        """Return the buggy design that the reader began with, or "". A report prefers their changes to it."""
+        """Return the source of the buggy starter that the reader has to fix, or "" if there is none."""
         return ""
 
     def general_rule(self, violation: Violation) -> str:

@@ -39,7 +39,7 @@ class Message(NamedTuple):
 
 @contextmanager
 def recording(world: SimWorld) -> Iterator[list[Message]]:
-    """Yield a list that collects each message that arrives during the block, even if a `hold` delays it."""
+    """Yield a list that collects the messages delivered during the block, and those held back on arrival."""
     messages: list[Message] = []
 
     def record_arrival(sender: str, receiver: str, frame: Frame) -> None:
@@ -54,7 +54,7 @@ def recording(world: SimWorld) -> Iterator[list[Message]]:
 
 
 def with_costliest_method(budget: OverBudget, messages: Sequence[Message]) -> OverBudget:
-    """Return a copy of `budget` that names the method with the largest share of the messages or bytes.
+    """Return the violation `budget`, filled in with the method that causes the most messages or bytes.
 
     For messages, a method's calls and answers are added up. For bytes, they're ranked separately.
     """

@@ -35,7 +35,7 @@ class WorkerPool(Executor):
     def __init__(self, local: Executor, size: int, *, whole: bool, current: str) -> None:
         """Fork up to `size` workers, each with a copy of the executor `local`.
 
-        With `whole`, the checks go on after a failure. The parts of the milestone `current` get priority.
+        With `whole`, the checks go on after a failure. `current` names the milestone to start on early.
         """
         super().__init__(local.runner, local.verify)
         self._local, self._whole, self._current = local, whole, current
@@ -93,7 +93,7 @@ class WorkerPool(Executor):
                 worker.connection.send((part, False))
 
     def _unstarted_parts(self, wanted: Sequence[Part]) -> list[Part]:
-        """Return the `wanted` parts that no worker has got. Stop at a failure, unless all must run."""
+        """Return the `wanted` parts not yet started. Omit those after a failed one, unless all must run."""
         waiting = []
         for part in wanted:
             result = self.results.get(part.name)
@@ -139,10 +139,10 @@ class WorkerPool(Executor):
 
 
 def sort_by_urgency(waiting: Sequence[Part], first: Part, current: str) -> list[Part]:
-    """Return the waiting parts in the order to start them: `first`, then the rest in one of two orders.
+    """Return the waiting parts of checks in the order to start them. `first`, if it's waiting, leads.
 
-    If `first.is_own`, the own parts of the milestone `current` come next, because they likely fail.
-    Otherwise, the parts with the most runs come next, so that all workers end together.
+    If `first` tests what this exercise adds (`is_own`), such parts of the milestone `current` follow, because
+    they likely fail. Otherwise, the parts with the most runs follow, so that all workers end together.
     """
     if first.is_own:
         return sorted(waiting, key=lambda part: (part != first, not (part.is_own and part.group == current)))
