@@ -67,9 +67,9 @@ def check_imports(exercise: Exercise, path: Path) -> None:
 
 
 def _is_one_of(imported: str, definitions: set[tuple[str, str]]) -> bool:
-    """Return whether the dotted name `imported` is a (module, name) in `definitions`, or one's module.
+    """Return whether the dotted name `imported` names one of `definitions`, or the module of one of them.
 
-    The old name of a moved module counts too.
+    Each definition is (module, name). The old name of a moved module counts too.
     """
     module, _, name = imported.rpartition(".")
     modules = {module for module, _ in definitions}
@@ -108,7 +108,7 @@ _our_threads: set[int] = set()
 
 @contextmanager
 def around(path: Path) -> Iterator[None]:
-    """In a `with` block, forbid the code in `path` to use files, processes, connections and time.sleep."""
+    """In a `with` block, raise PieceFailed if code in `path` uses files, processes, sockets or time.sleep."""
     global _checked_file, _our_threads
     sleep, no_bytecode = time.sleep, sys.dont_write_bytecode
 
@@ -215,7 +215,7 @@ def _refusal(event: str, args: tuple[object, ...]) -> str | None:
 
 
 def _source_of(path: str) -> str:
-    """Return the absolute path of a file, or of its source if it's compiled, wherever Python keeps those."""
+    """Return `path` as an absolute path. For a .pyc file in Python's cache, return that of its .py file."""
     if path.endswith(".pyc"):
         with suppress(ValueError):  # it isn't one of Python's own
             path = importlib.util.source_from_cache(path)
@@ -223,7 +223,7 @@ def _source_of(path: str) -> str:
 
 
 def _is_read_by_python(frame: FrameType, path: str) -> bool:
-    """Return whether `frame` is Python itself reading `path`, for an allowed import or a traceback's line.
+    """Return whether `frame` reads `path` for Python itself: to import it, or to quote it in a traceback.
 
     Only installed files outside the chapters may be imported. That keeps out the solutions, and what the
     current folder may hold: other students' files, or Gradescope's settings with the seed.

@@ -39,9 +39,9 @@ def save(workspace: Workspace, exercise: Exercise, verdict: Verdict) -> None:
 
 
 def save_early(workspace: Workspace, exercise: Exercise, status: CheckStatus, text: str) -> None:
-    """Save a checkpoint for the code `text` before its checks end, because a new edit may cancel them.
+    """Save the code `text` as the last good version before its checks end, because an edit may cancel them.
 
-    Do so only if `status` has a valid grade, or all milestones that this exercise adds have newly passed.
+    Do so if `status` has a valid grade, or has just passed all the milestones that are new in this exercise.
     """
     if status.verdict is not None:
         if status.verdict.is_grade:

@@ -38,7 +38,7 @@ def resolved(typed: Key) -> Key:
 def chosen(workspace: Workspace, typed: Key | None) -> Exercise:
     """Return the exercise whose key the reader `typed`, or with None the one that they are working on.
 
-    That is the working directory's, unless it's a piece that passes. Else their progress and edits decide.
+    The current folder's exercise wins, unless it's a chapter that passes. Else progress and edits decide.
     """
     if typed is not None:
         return find_exercise(resolved(typed))
@@ -54,11 +54,11 @@ def chosen(workspace: Workspace, typed: Key | None) -> Exercise:
 
 
 def _current_mydb_exercise(workspace: Workspace, last_edited: Exercise | None, position: Way) -> Exercise:
-    """Return the exercise to work on, for a reader on the mydb track. The first that applies:
+    """Return the exercise to work on, for a reader who writes their own database (mydb). In this order:
 
-    1. `last_edited`, unless it's a piece or a step of mydb that passes.
-    2. The first unfinished "Build" exercise at or after `position` in the course.
-    3. `last_edited`, or with None the last required step of mydb.
+    1. `last_edited`, unless it's a chapter's or mydb's exercise that passes.
+    2. The first unfinished coding exercise of a chapter, from their `position` in the course on.
+    3. `last_edited`, or if that is None, the last required exercise of mydb.
     """
     done = workspace.done()
     if last_edited is not None:
@@ -73,10 +73,10 @@ def _current_mydb_exercise(workspace: Workspace, last_edited: Exercise | None, p
 
 
 def _is_side_work(workspace: Workspace, exercise: Exercise) -> bool:
-    """Return whether editing this exercise leaves the reader's current step in the course as it is.
+    """Return whether this exercise is work on the side, apart from the reader's path through the course.
 
-    True for a project, and for code whose pass is outdated. True for never-passed code of the other track,
-    if it was edited after the current step's file.
+    True for a project, and for code that passed and has changed since. True for never-passed code of the
+    track (mydb or pieces) that they don't follow, if it was edited after their current exercise's file.
     """
     stop = stop_of(exercise.key, "build", {})
     if stop is None or exercise.key in workspace.changed():
@@ -127,7 +127,7 @@ def current(workspace: Workspace) -> int:
 
 
 def next_after(workspace: Workspace, number: int) -> int | None:
-    """Return the next other chapter whose piece doesn't pass, wrapping around, or None if all do."""
+    """Return the next chapter after `number` that doesn't pass, wrapping around. None if all others pass."""
     done = workspace.done()
     later = sorted(workspace.course(), key=lambda other: (other <= number, other))
     return next((other for other in later if other != number and (other, "build") not in done), None)

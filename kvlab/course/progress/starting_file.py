@@ -28,10 +28,10 @@ BACKUP = "backup="
 
 
 def begin(workspace: Workspace, exercise: Exercise) -> bool:
-    """Prepare a step of mydb. Return whether the reader sees the code in its file for the first time.
+    """Set up the file for an exercise of mydb (the reader's own database). Return whether it's new to them.
 
-    Write the file if it's missing or `_is_stale_copy`. For any other kind of exercise, do nothing and
-    return False. Raises UserError or OSError.
+    If it's missing, or an unedited copy of outdated code, copy their previous exercise's file or the starter.
+    For any other kind of exercise, do nothing and return False. Raises UserError or OSError.
     """
     if not exercise.starts_as_copy:
         return False
@@ -48,9 +48,9 @@ def begin(workspace: Workspace, exercise: Exercise) -> bool:
 
 
 def reset(workspace: Workspace, exercise: Exercise, *, ours: bool = False) -> Path | None:
-    """Restart a step of mydb from the reader's previous file. Return the old file's backup, or None.
+    """Replace the reader's file with a copy of their previous exercise's. Return its backup's path, or None.
 
-    With `ours`, or if they have no such file, start from kvlab's starter.
+    With `ours`, or if they haven't worked on that exercise, copy kvlab's starter code instead.
     """
     workspace.keep_track()
     (folder := workspace.chapter_folder(exercise)).mkdir(parents=True, exist_ok=True)
@@ -59,7 +59,7 @@ def reset(workspace: Workspace, exercise: Exercise, *, ours: bool = False) -> Pa
 
 
 def readers_previous_step(workspace: Workspace, exercise: Exercise) -> Exercise | None:
-    """Return the previous step of mydb if the reader has edited or passed it, and else None."""
+    """Return the exercise whose code this one continues, if the reader has edited or passed it. Else None."""
     before = exercise.previous
     return before if before and (workspace.has_begun(before) or _passes(workspace, before)) else None
 
@@ -82,7 +82,7 @@ def origin(workspace: Workspace, exercise: Exercise) -> str:
 
 
 def earlier_text(workspace: Workspace | None, exercise: Exercise) -> str:
-    """Return the code that a step of mydb builds on: our starter or the reader's previous file. Else ""."""
+    """Return the starter if the reader's file began as that, else the previous exercise's code, or ""."""
     if workspace is None or not exercise.starts_as_copy:
         return ""
     if OURS in _origin_words(workspace, exercise):
@@ -110,15 +110,15 @@ def _passes(workspace: Workspace, exercise: Exercise) -> bool:
 
 
 def _came_with_the_workspace(workspace: Workspace, exercise: Exercise) -> bool:
-    """Return whether this is the first step of mydb, and the reader has neither opened nor edited it."""
+    """Return whether no exercise comes before this one, and the reader has neither started nor edited it."""
     is_first = exercise.previous is None
     return is_first and not _origin_words(workspace, exercise) and not workspace.has_begun(exercise)
 
 
 def _is_stale_copy(workspace: Workspace, exercise: Exercise) -> bool:
-    """Return whether this step's file is an unedited copy, and the step before now passes with other code.
+    """Return whether the reader's file is unedited, and the previous exercise now passes with other code.
 
-    False if the reader chose kvlab's starter for this step, or if this step has ever passed.
+    False if the reader chose kvlab's starter for this exercise, or if this exercise has ever passed.
     """
     words, before = _origin_words(workspace, exercise), exercise.previous
     if before is None or not words or CHOSEN in words or (exercise.key, "build") in workspace.noted():
@@ -132,10 +132,10 @@ def _is_stale_copy(workspace: Workspace, exercise: Exercise) -> bool:
 def _copy_starting_file(
     workspace: Workspace, exercise: Exercise, *, use_starter: bool, mention_backup: bool = False
 ) -> Path | None:
-    """Start a step afresh from the reader's previous file. Return the old file's backup, or None.
+    """Replace the reader's file with a copy of their previous exercise's. Return its backup's path, or None.
 
-    Use kvlab's starter if they have no such file, or with `use_starter`. Also update the step's other files,
-    delete its checkpoint, and save the file's origin in the progress file.
+    Copy kvlab's starter if they have no such file, or with `use_starter`. Also update the exercise's other
+    files, delete its checkpoint, and save the file's origin in the progress file.
     With `mention_backup`, `origin` will name the backup if the reader had changed the old file.
     """
     target = workspace.chapter_folder(exercise) / exercise.piece

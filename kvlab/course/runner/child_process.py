@@ -182,10 +182,10 @@ def check_piece(
     process: GraderProcess | None = None,
     report: Report | None = None,
 ) -> Verdict:
-    """Check a piece or a design in a new grader's process, or in the unused `process`. Return the verdict.
+    """Check the reader's file `piece` in a new subprocess, or in the unused `process`. Return the verdict.
 
-    A design's results may come from the cache, and go to it, as `options` say. Only a design takes long
-    enough to `report` its status. Raises PieceGone if the file disappears, or KvlabError for a grader's bug.
+    Only a DesignExercise calls `report` with its status, and uses the cache. A cached verdict leaves
+    `process` running. Raises PieceGone if the file disappears, or KvlabError for a bug in the grader.
     """
     empty, cache = exercise.empty_verdict(piece, options.seed), None
     if exercise.is_design and options.caching is not Caching.OFF:
@@ -204,7 +204,7 @@ def check_piece(
     try:
         output = (process or GraderProcess()).run(job, report if exercise.is_design else None)
     except OSError as error:  # no memory for a process, or no room for its files
-        return _with_accident(empty, f"the system refused what the checks need: {error.strerror}")
+        return _without_grade(empty, f"the system refused what the checks need: {error.strerror}")
     if not piece.is_file():
         raise PieceGone(f"{piece} isn't there any more. Put it back, and check it again")
     verdict = output.verdicts[0] if output.verdicts else _unfinished_verdict(exercise, empty, output, limit_s)
@@ -214,13 +214,13 @@ def check_piece(
 
 
 def _unfinished_verdict(exercise: Exercise, empty: Verdict, output: GraderOutput, limit_s: float) -> Verdict:
-    """Return the verdict for a grader that ended without one: `empty`, with the cause as its `problem`.
+    """Return the blank verdict `empty` with a `problem` that says why the grader exited without a verdict.
 
-    If the machine may be the cause, it counts as no grade. Raises KvlabError if the grader has a bug.
+    `limit_s` was its CPU limit. A machine's fault counts as no grade. Raises KvlabError for a grader's bug.
     """
     if -output.code in _FROM_OUTSIDE:
         name = signal.Signals(-output.code).name
-        return _with_accident(empty, f"their process was ended from outside ({name}). Maybe memory was short")
+        return _without_grade(empty, f"their process was ended from outside ({name}). Maybe memory was short")
     if output.traceback is None or output.code == Ending.BUG:
         raise KvlabError(f"the grader has a bug. It isn't your fault:\n{output.stderr}")
     found = re.search(rf'File "{re.escape(empty.piece)}", line (\d+)', output.traceback)
@@ -229,10 +229,10 @@ def _unfinished_verdict(exercise: Exercise, empty: Verdict, output: GraderOutput
         # We can't tell code that waits for a lock from a machine that has no time for it.
         place = f" Does line {line} wait for something?" if line else ""
         said = f"they weren't done after {patience_s(limit_s):g} s. Is this machine very busy?{place}"
-        return _with_accident(empty, said)
+        return _without_grade(empty, said)
     if output.code == -signal.SIGXCPU and exercise.is_design:
         # A design's budgets are in simulated time. A faster machine might have finished.
-        return _with_accident(empty, f"they needed more than {limit_s:g} s of this machine's processor")
+        return _without_grade(empty, f"they needed more than {limit_s:g} s of this machine's processor")
     if output.code == -signal.SIGXCPU:
         said = f"the checks took longer than {limit_s:g} s, so they were ended"
         empty = replace(empty, seconds=limit_s)
@@ -243,7 +243,7 @@ def _unfinished_verdict(exercise: Exercise, empty: Verdict, output: GraderOutput
     return replace(empty, problem=loader.failure_of(PieceFailed(empty.piece, line, said)))
 
 
-def _with_accident(empty: Verdict, reason: str) -> Verdict:
-    """Return the verdict `empty` with the `reason` why the machine couldn't finish. It counts as no grade."""
+def _without_grade(empty: Verdict, reason: str) -> Verdict:
+    """Return the blank verdict `empty` marked as no grade, because the machine failed for this `reason`."""
     problem = Failure(got=f"the checks couldn't finish: {reason}", file=Path(empty.piece).name)
     return replace(empty, problem=problem, accident=reason)

@@ -33,9 +33,9 @@ def has_hints_by_part(exercise: Exercise) -> TypeGuard[Piece]:
 
 
 def hints_for(exercise: Exercise, verdict: Verdict | None) -> Sequence[ExerciseHint]:
-    """Return the exercise's hints, adapted to the part of the piece that has the verdict's first failure.
+    """Return the exercise's hints, reworded for the subtask that has the verdict's first failure.
 
-    Without a verdict or a failure, return them unchanged. Their number is always the same.
+    Without a verdict, a failure or subtasks, return them unchanged. The number of hints never changes.
     """
     if not has_hints_by_part(exercise) or verdict is None or verdict.first is None:
         return exercise.hints
@@ -62,7 +62,7 @@ def hints_for(exercise: Exercise, verdict: Verdict | None) -> Sequence[ExerciseH
 
 
 def milestone_to_help_with(verdict: Verdict) -> Milestone:
-    """Return the first milestone that fails, to give hints for. Raises UserError if none fails or ran."""
+    """Return the first failing milestone, to give hints for. Raises UserError if all pass or no check ran."""
     if (problem := verdict.problem) is not None:
         first_line = problem.got.partition("\n")[0]
         raise UserError(f"no check could run, so no tip fits yet. {problem.place}: {first_line}")

@@ -109,7 +109,7 @@ class DesignChecker:
 
     @contextlib.contextmanager
     def _restricted(self) -> Iterator[None]:
-        """In a `with` block, read the design from a fixed copy, and apply `options.restricted`."""
+        """For a `with` block, ignore new saves of the reader's file. Sandbox it if `options.restricted`."""
         watched = restrictions.around(self.piece) if self.options.restricted else contextlib.nullcontext()
         with pinned(filter(Path.is_file, [self.piece])), watched:
             yield
@@ -123,7 +123,7 @@ class DesignChecker:
         return Executor(runner, partial(self._tamper_check.check, self.piece))
 
     def _new_executor(self, known: PartResults | None) -> Executor:
-        """Return the local executor, or a worker pool for several cores. It reuses valid `known` results."""
+        """Return the local executor, or a pool for several cores, filled with the valid `known` results."""
         executor = self._local_executor
         if self.options.cores > 1 and len(self.parts) > 1:
             from kvlab.course.engine.worker_pool import WorkerPool  # a browser has no processes
@@ -146,7 +146,7 @@ class DesignChecker:
     def _remaining_parts(self) -> list[Part]:
         """Return the parts of the checks that the verdict still needs, in order.
 
-        After a failure, that is none, or with `_continues_after_failure` the other checks' required parts.
+        A failure drops the rest of its check and all optional parts. If the run stops there, it drops all.
         """
         failed = {part.check for part, result in self._counted.items() if not result.passed}
         if failed and not self._continues_after_failure:
@@ -240,7 +240,7 @@ def _activity_of(executor: Executor, part: Part) -> Activity:
 
 
 def _is_like_starter(exercise: DesignExercise, verdict: Verdict) -> bool:
-    """Return whether the exercise has a starter that passes all checks that passed in `verdict`."""
+    """Return whether the starter code passes each check that passed in `verdict`. False without a starter."""
     starter = exercise.starter_file
     if starter is None:
         return False

@@ -73,10 +73,10 @@ def check_in_process(
     known: PartResults | None = None,
     on_answer: Callable[[Answer], object] = lambda _: None,
 ) -> Verdict:
-    """Check a piece or a design in this process, and return its verdict.
+    """Run the exercise's checks on the reader's file `piece` in this process, and return the verdict.
 
-    Only a design uses the last two arguments. `on_answer` gets its status updates. With `known`, the cached
-    results to reuse, `on_answer` also gets each result that is worth caching.
+    Only a DesignExercise uses the last two arguments. `on_answer` gets its status updates. With `known`, the
+    cached results to reuse, `on_answer` also gets each result that is worth caching.
     """
     if isinstance(exercise, Piece):
         return PieceChecker(exercise, piece, options).verdict()

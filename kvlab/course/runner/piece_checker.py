@@ -112,9 +112,9 @@ class PieceChecker:
         return self._with_blame(verdict) if verdict.ours else verdict
 
     def _with_blame(self, verdict: Verdict) -> Verdict:
-        """Return the verdict with errors in kvlab's code blamed on the piece, if the piece caused them.
+        """Return the verdict with errors in kvlab's code blamed on the reader's file, if that caused them.
 
-        To find out, run the same checks with the same seed on the reference solution. It must pass.
+        We assume that it did if the reference solution passes the same checks with the same seed.
         """
         solution = self.exercise.solution_file
         names = [check.name for check in verdict.checks if check.outcome is CheckOutcome.OURS]
@@ -130,10 +130,10 @@ class PieceChecker:
         return replace(verdict, checks=tuple(checks))
 
     def check(self, module: ModuleType) -> None:
-        """Run the selected checks on the loaded piece `module`, and append the results to `self.checks`.
+        """Run the selected checks on the reader's loaded `module`, and append the results to `self.checks`.
 
-        If all failures were excused (see `_run_and_isolate`), the first one counts after all.
-        Set `self.broken` if the file of the checks can't be loaded, or lacks a selected check.
+        A failure caused by a function that the check doesn't test is a pass. If no failure is left, the first
+        of those counts. Set `self.broken` if the checks' file can't be loaded, or lacks a selected check.
         """
         try:
             file = execute(self.exercise.checks_file, self.exercise.checks_file.stem)
@@ -158,10 +158,10 @@ class PieceChecker:
             self.checks = [first if done.name == first.name else done for done in self.checks]
 
     def _run_and_isolate(self, name: str, check: Callable[[], object], module: ModuleType) -> Check:
-        """Run a check and return its result. Excuse a failure that comes from functions it doesn't test.
+        """Run a check and return its result. A failure caused by functions that it doesn't test is a pass.
 
-        An excused check passes with the reference solution for those functions. It's returned as a pass,
-        and its failure goes to `self.excused`. With `options.only`, nothing is excused.
+        To find out, run it again with the reference solution for those functions, unless `options.only`.
+        Such a failure goes to `self.excused`. Any other adds the tested functions to `self.wrong`.
         """
         about = substitute_solution.functions(self.exercise, getattr(check, "about", ()))
         call_log.setup.known_wrong = not self.options.only and not self.wrong.isdisjoint(about)
@@ -243,9 +243,9 @@ class PieceChecker:
     def _with_silent_mistake(
         self, check: Callable[[], object], module: ModuleType, failure: Failure
     ) -> Failure:
-        """Return the failure with a likely cause that raises no error, if the piece `module` has one.
+        """Return the failure with a new likely cause if the reader's `module` has one of two common mistakes.
 
-        That is data that objects share, or a function that is never called. This may run the check again.
+        They are objects that share mutable data, and `if self.method:` without (). May run `check` again.
         """
         if (unnoticed := shared(self.text)) and (failure.scenario or self._passes_without_shared_data(check)):
             # The calls of this object alone don't show the mistake, so we leave them out.
@@ -255,8 +255,8 @@ class PieceChecker:
     def _without_doubtful_guess(self, name: str, check: Callable[[], object], failure: Failure) -> Failure:
         """Return the failure of check `name`, with its likely cause removed unless we can trust that.
 
-        We can if a known wrong answer fails alike, the inputs aren't random, and no earlier check found
-        a mistake. With `options.only`, earlier checks don't matter.
+        We can if one of the chapter's sample wrong solutions has the same symptom, the inputs aren't random,
+        and no earlier check found a mistake. With `options.only`, earlier checks don't matter.
         """
         # The examples of hypothesis and of the fuzzer change with their versions, so no list can have them.
         if hypothesis_setup.is_property(check) or failure.kind is CallLogKind.OPERATIONS:
@@ -329,9 +329,9 @@ class PieceChecker:
 
 
 def _with_guess(failure: Failure, guess: str, raised: type[BaseException] | None = None) -> Failure:
-    """Return the failure with `guess` as its likely cause, and a `symptom`: one line on what went wrong.
+    """Return the failure with `guess` as its likely cause, and a one-line summary as its `symptom`.
 
-    Change nothing if it has a cause, or the guess or symptom is "". `raised`: the piece's exception type.
+    Change nothing if it has a cause, or either text is empty. `raised` is what the reader's code raised.
     """
     if failure.likely or not guess or not (symptom := symptom_matching.symptom(failure, raised)):
         return failure

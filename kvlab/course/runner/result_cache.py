@@ -58,12 +58,12 @@ class ResultCache:
 
     @property
     def parts(self) -> PartResults:
-        """Return each check part's cached result, maybe of older code. The grader picks the valid ones."""
+        """Return the cached partial results of the checks, and their source code, which may be old."""
         return self._entry.parts
 
     @property
     def _caches_verdict(self) -> bool:
-        """Return whether this run's verdict is cached: it tries all checks, and stops at a failure."""
+        """Return whether the options allow caching the verdict: all checks run, up to the first failure."""
         return self._options.run_optional and not (self._options.run_all or self._options.only)
 
     def verdict(self) -> Verdict | None:
@@ -98,7 +98,7 @@ class ResultCache:
 
 @cache
 def _kvlab_files() -> list[tuple[str, int, int]]:
-    """Return the path, size and time of each of kvlab's files. `exact_version` would be much slower."""
+    """Return (path, size, mtime in ns) of kvlab's files, for a cache key. `exact_version` is too slow."""
     return [*_files_in(Path(kvlab.__file__).parent), *_files_in(chapters_folder())]
 
 

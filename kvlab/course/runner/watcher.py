@@ -44,7 +44,7 @@ LOOK_S = 0.015
 def interactive_options(workspace: Workspace | None, exercise: Exercise) -> CheckOptions:
     """Return the options for a fast check: stop at the first failure, use several cores and the cache.
 
-    For a step of mydb, they also have its checkpoint and the code that it builds on, read from `workspace`.
+    For mydb (the reader's own database), also read the earlier versions of the code that reports compare to.
     """
     return CheckOptions(
         run_all=False,
@@ -94,11 +94,10 @@ class FileWatcher:
     def check(
         self, *, whole: bool = False, report: Report = ignore, caching: Caching = Caching.REUSE
     ) -> Verdict | None:
-        """Check the file in a grader's process, save the reader's progress, and return the verdict.
+        """Check the file in a subprocess, save the reader's progress, and return the verdict.
 
-        `whole`: go on after the first failure. `report` gets the status of a design's checks.
-        Return None if the file is missing, it was saved again in the meantime, or the watcher was closed.
-        Saving other code also ends a design's checks early.
+        `whole`: go on after the first failure. `report` gets the status of a DesignExercise's checks.
+        Return None if the file is missing, or after `close` or a new save, which may end the checks early.
         Raises KvlabError if the grader has a bug, and OSError if the progress can't be saved.
         """
         state = self.checked_state = self._saves.take()
@@ -148,9 +147,9 @@ class FileWatcher:
             checkpoints.save(self._progress_workspace, self.exercise, verdict)
 
     def _is_still_useful(self, status: CheckStatus, checked_text: str) -> bool:
-        """Return whether the grader may go on with `checked_text`, although the file was saved again.
+        """Return whether the running checks of `checked_text` may go on, although the file was saved again.
 
-        True if `_is_searching`, and only the layout differs. Then set `checked_state` to the new save.
+        They may during a long search, if only the layout changed. Then record that save as the checked one.
         """
         if not _is_searching(status):  # a single run or a trace may have to be repeated anyway
             return False
@@ -191,7 +190,7 @@ class PieceWatcher(FileWatcher):
 
 
 def _is_searching(status: CheckStatus) -> bool:
-    """Return whether the grader searches at length or shrinks a failure, and line numbers don't matter."""
+    """Return whether the grader is in a long job that survives reformatting: many runs, or shrinking one."""
     if status.verdict is None or (first := status.verdict.first) is None:
         return status.runs > 1
     found = first.failure and first.failure.counterexample
