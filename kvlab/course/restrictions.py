@@ -27,7 +27,7 @@ import kvlab
 from kvlab.course import given
 from kvlab.course.exercise_interface import Exercise
 from kvlab.moved import current_name
-from kvlab.script.debugger import NO_KEYBOARD
+from kvlab.script.debugger import NO_KEYBOARD, replaced
 from kvlab.script.find_demos import chapters_folder
 from kvlab.text.textfile import read_text
 from kvlab.usercode.load_file import PieceError, PieceFailed
@@ -110,7 +110,7 @@ _our_threads: set[int] = set()
 def around(path: Path) -> Iterator[None]:
     """In a `with` block, raise PieceFailed if code in `path` uses files, processes, sockets or time.sleep."""
     global _checked_file, _our_threads
-    sleep, no_bytecode = time.sleep, sys.dont_write_bytecode
+    sleep = time.sleep
 
     def guarded_sleep(seconds: float, /) -> None:
         """Raise an error if the reader's file calls time.sleep. No simulated time would pass."""
@@ -122,14 +122,12 @@ def around(path: Path) -> Iterator[None]:
         _hooked.append(True)
         sys.addaudithook(_audit_hook)
     _checked_file, _our_threads = str(path), set(sys._current_frames())
-    time.sleep = guarded_sleep  # type: ignore[assignment]
-    sys.dont_write_bytecode = True  # otherwise Python writes files, and we'd blame the piece
+    no_bytecode = replaced(sys, "dont_write_bytecode", True)  # or we'd blame the piece for Python's files
     try:
-        with _sqlite_in_memory():
+        with replaced(time, "sleep", guarded_sleep), no_bytecode, _sqlite_in_memory():
             yield
     finally:
         _checked_file = ""
-        time.sleep, sys.dont_write_bytecode = sleep, no_bytecode
 
 
 @contextmanager

@@ -57,7 +57,7 @@ def _escaped(character: str) -> str:
     return "".join(f"\\x{byte:02x}" for byte in to_bytes(character))
 
 
-def listed(values: Iterable[bytes]) -> str:
+def listed(values: Iterable[bytes | str]) -> str:
     """Write the values of one key, or `missing` if there are none."""
     return " ".join(map(quoted, values)) or "missing"
 

@@ -47,19 +47,18 @@ def run_checks(
     only: Collection[str] | None = None,
     shrinks: bool = True,
     previous_text: str = "",
-    passing_text: str = "",
 ) -> Iterator[Check]:
     """Load the design in the file `piece`, and return an iterator that runs each check and yields its result.
 
     `only` names the checks to run (None: all). With `shrinks`, a failure is minimized and traced to lines.
-    `previous_text` and `passing_text` are older versions of the file. Reports suspect changed lines first.
+    `previous_text` is the file at the start of the exercise. Reports suspect changed lines first.
     Raises PieceError at once if the file has no valid node, and UserError for an unknown file or check.
     """
     names = [spec.name for spec in suite.checks]
     for name in only or ():
         if name not in names:
             raise UserError(f"there is no check {name}. The checks are {', '.join(names)}")
-    runner = PartRunner(suite, piece, seed, previous_text, passing_text)
+    runner = PartRunner(suite, piece, seed, previous_text)
     specs = [spec for spec in suite.checks if only is None or spec.name in only]
     return (runner.run_check(spec, shrinks=shrinks) for spec in specs)
 

@@ -30,7 +30,7 @@ from kvlab.messages import NodeId
 from kvlab.script.commands import Command, Delete, Get, Put, Say
 from kvlab.script.noderef import NodeName
 from kvlab.script.parse import parse_line
-from kvlab.text.script_words import quoted
+from kvlab.text.script_words import listed, quoted
 from kvlab.world import node_calls
 from kvlab.world.control_messages import Result
 
@@ -62,14 +62,10 @@ class Harness:
 
     def __init__(self, check_run: CheckRun, chapter: int) -> None:
         self.check_run, self.chapter = check_run, chapter
-        self.requirements, self.config, self.random = (
-            check_run.requirements,
-            check_run.config,
-            check_run.random,
-        )
+        self.requirements, self.config = check_run.requirements, check_run.config
+        self.random = check_run.random
         self.stage = stages.find(check_run.config.stage)
         self.nodes = [node.name for node in check_run.nodes]
-        self.measurement: Measurement | None = None
         self.first_run: Sequence[Command] = ()
         self.hint_place: HintPlace | None = None
 
@@ -102,7 +98,7 @@ class Harness:
 
     def measured(self, measurement: Measurement, cost: v.Cost, sample: Sample) -> None:
         """Keep a number for the report, and raise CheckFailed if it's above its goal."""
-        self.measurement = measurement
+        self.check_run.measurement = measurement
         if measurement.value > measurement.goal:
             budget = v.OverBudget(
                 key=sample.key,
@@ -159,10 +155,6 @@ def to_do(what: str) -> CheckFailed:
     failure = CheckFailed(v.Unchecked(reason=what))
     failure.outcome = CheckOutcome.TO_DO
     return failure
-
-
-def _typed(values: Iterable[str]) -> str:
-    return " ".join(map(quoted, values)) or "missing"
 
 
 def _is_same(found: Sequence[str], right: Sequence[str]) -> bool:
@@ -309,7 +301,7 @@ class Run:
             key, client = read.key.decode(), self._client
             self.shop.lines.pop()  # the `expect` is that read. A second one might find it repaired
             wrong = v.WrongRead(key=key, node=read.via, client=client, found=found, allowed=(right,))
-            raise self.wrong(wrong, f"get {quoted(key)} via {read.via} = {_typed(values)}")
+            raise self.wrong(wrong, f"get {quoted(key)} via {read.via} = {listed(values)}")
 
     def expect_quick(self) -> None:
         """The request of the last line has waited for no timeout."""
@@ -406,7 +398,7 @@ class Run:
         for node in nodes:
             if not _is_same(found := tuple(self.stored(node, key)), expected := tuple(sorted(values))):
                 wrong = v.WrongCopy(key=key, node=node, found=found, expected=expected, waited_ms=waited_ms)
-                raise self.wrong(wrong, f"{quoted(key)} at {node} = {_typed(values)}")
+                raise self.wrong(wrong, f"{quoted(key)} at {node} = {listed(values)}")
 
     def placement(self, keys: Iterable[str], at: str = "") -> list[Sequence[str]]:
         """Return what a server's marked method answers for each key."""

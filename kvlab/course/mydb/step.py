@@ -144,15 +144,12 @@ class MydbStep(DesignExercise, frozen=True, kw_only=True):
         from kvlab.course.mydb.harness import Harness
 
         harness, check = Harness(check_run, self.chapter), self.check_of(self.milestone(part.milestone))
-        try:
-            if check.trial == "random":
-                checks.run_fuzzer(harness, check, part.index)
-            elif part.milestone == EARLIER:
-                checks.repeat_milestone(harness, *self.earlier[part.index])
-            else:
-                checks.run_milestone(harness, self.number, part.milestone)
-        finally:
-            check_run.measurement = harness.measurement
+        if check.trial == "random":
+            checks.run_fuzzer(harness, check, part.index)
+        elif part.milestone == EARLIER:
+            checks.repeat_milestone(harness, *self.earlier[part.index])
+        else:
+            checks.run_milestone(harness, self.number, part.milestone)
         if part.check == self.bad_day:
             check_run.demo = harness.first_run
 

@@ -21,6 +21,7 @@ from kvlab.course.progress.file import PROGRESS
 from kvlab.course.progress.locking import locked
 from kvlab.course.workspace import Workspace
 from kvlab.errors import UserError
+from kvlab.text.textfile import write_atomically
 
 T = TypeVar("T")
 
@@ -124,9 +125,7 @@ def _change(edit: Callable[[Bookmark], None]) -> bool:
         with locked(folder()):
             mark = bookmark()
             edit(mark)
-            part = folder() / f"book.{os.getpid()}.part"
-            part.write_bytes(msgspec.json.encode(mark))
-            part.replace(folder() / "book.json")
+            write_atomically(folder() / "book.json", msgspec.json.encode(mark))
         return True
     return False
 

@@ -5,7 +5,7 @@ project_file.py        the schema of their file. toml_errors.py reports its mist
 starters.py            the files that it names: a design to repair, and a level
 workspace_files.py     where a workspace has the file of a teacher's project
 metrics.py             measure a design, to compare it with others
-trials.py              run the trials of one check, which are these:
+run_trials.py          run the trials of one check, which are these:
 
 scripted_checks.py     a fixed sequence of faults: a restart, a crash, a partition
 interrupted_writes.py  a fault in the middle of a write

@@ -21,8 +21,6 @@ CARTS = 400
 """How many keys the data has. Their names are the same for each seed, so a hash has no good or bad day."""
 CART_BYTES = 1500
 """The random bytes in each value. No packing makes it smaller than that."""
-
-"""Where `store`, `disk` and `disk.log` are on a node's disk."""
 DELETED = range(11, 17)
 """The numbers of the carts that customers delete."""
 IDLE_MS = 3000

@@ -33,6 +33,7 @@ from kvlab.course.runner.job import CheckOptions
 from kvlab.course.runner.silent_mistakes import shared, uncalled
 from kvlab.course.runner.tampering import TamperCheck
 from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, Failure, Verdict
+from kvlab.script.debugger import replaced
 from kvlab.text.textfile import read_text
 from kvlab.usercode import load_file
 from kvlab.usercode.load_file import NotWritten, PieceError, PieceFailed, execute, line_of
@@ -184,19 +185,16 @@ class PieceChecker:
             hypothesis_setup.run(getattr(self._reload_checks(ours), name), self.options.seed)
 
         self.guard.begin()
-        call_log.setup.ours, call_log.setup.shrink = ours, False
-        try:
-            with warnings.catch_warnings(action="ignore"):
-                return self._run_and_judge(check, "")[0] is CheckOutcome.PASSED
-        finally:
-            call_log.setup.ours = ()
+        call_log.setup.shrink = False
+        with replaced(call_log.setup, "ours", ours), warnings.catch_warnings(action="ignore"):
+            return self._run_and_judge(check, "")[0] is CheckOutcome.PASSED
 
-    def _reload_checks(self, replaced: Collection[str]) -> ModuleType:
-        """Return a fresh module of the checks, with the reference solution for the functions `replaced`."""
+    def _reload_checks(self, functions: Collection[str]) -> ModuleType:
+        """Return a fresh module of the checks, with the reference solution for these functions."""
         exercise = self.exercise
         before = {name: sys.modules[name] for name in (exercise.module, exercise.checks_file.stem)}
         try:
-            substitute_solution.put_in_solution(exercise, loader.load_answer(exercise, self.piece), replaced)
+            substitute_solution.put_in_solution(exercise, loader.load_answer(exercise, self.piece), functions)
             return execute(exercise.checks_file, exercise.checks_file.stem)
         finally:
             sys.modules.update(before)
@@ -268,11 +266,8 @@ class PieceChecker:
 
     def _passes_without_shared_data(self, check: Callable[[], object]) -> bool:
         """Run a check again with the piece's objects kept from sharing data. Return whether it passes."""
-        call_log.setup.apart = True
-        try:
+        with replaced(call_log.setup, "apart", True):
             return self._run_and_judge(check, "")[0] is CheckOutcome.PASSED
-        finally:
-            call_log.setup.apart = False
 
     def _run_and_judge(
         self, check: Callable[[], object], likely_cause: str

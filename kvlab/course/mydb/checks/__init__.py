@@ -40,7 +40,7 @@ def repeat_milestone(harness: Harness, step: int, milestone: Milestone) -> None:
         entry = STEPS[step - 1]
         failure.earlier_check = entry.name if entry.is_optional else f"chapter {step}", milestone.rule
         raise
-    harness.measurement = None  # only one that fails is news
+    harness.check_run.measurement = None  # only one that fails is news
 
 
 def run_fuzzer(harness: Harness, check: CheckSpec, index: int) -> None:

@@ -56,7 +56,7 @@ def notices_one_death(harness: Harness) -> None:
     _require_the_mark(harness)
     with harness.cluster() as run:
         took = _notice_the_first_death(run)
-    harness.measurement = took
+    harness.check_run.measurement = took
 
 
 def _notice_the_first_death(run: Run) -> Measurement:
@@ -83,7 +83,7 @@ def remembers_a_death(harness: Harness) -> None:
         run.say("All servers but n3 are dead.")
         run.kill("n2", "n4")
         run.settle(dead=["n1", "n2", "n4", "n5"])
-    harness.measurement = took
+    harness.check_run.measurement = took
 
 
 def notices_a_death_among_many(harness: Harness) -> None:
@@ -143,7 +143,7 @@ def notices_a_late_return(harness: Harness) -> None:
         run.restart("n5")
         run.wait(1000 * NOTICE_S)
         run.expect_right_beliefs(about=["n5"], waited_ms=1000 * NOTICE_S)
-    harness.measurement = Measurement("the time until all know of a return", took_s, NOTICE_S, "s")
+    harness.check_run.measurement = Measurement("the time until all know of a return", took_s, NOTICE_S, "s")
 
 
 @rule_forbids(v.WrongBelief)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from functools import cached_property
@@ -26,6 +25,7 @@ from kvlab.course.mydb.mutation.situations import Situation
 from kvlab.course.mydb.mutation.story import Ending, Impossible, Story
 from kvlab.course.mydb.step import FIRST_WITH_A_RING, MydbStep
 from kvlab.errors import KvlabError
+from kvlab.script.debugger import tracing
 from kvlab.world.print_capture import without_await_warnings
 
 STEPS = 5_000_000
@@ -185,7 +185,7 @@ class Runs:
 
 @contextmanager
 def _tracing(file: Path) -> Iterator[Trace]:
-    trace, name, before = Trace(set(), set()), str(file), sys.gettrace()
+    trace, name = Trace(set(), set()), str(file)
 
     def note(frame: FrameType, event: str, argument: Any) -> Any:
         if frame.f_code.co_filename != name:
@@ -195,8 +195,5 @@ def _tracing(file: Path) -> Iterator[Trace]:
             trace.errors.add(argument[0])
         return note
 
-    sys.settrace(note)
-    try:
+    with tracing(note):
         yield trace
-    finally:
-        sys.settrace(before)
