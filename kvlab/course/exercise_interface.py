@@ -219,7 +219,7 @@ class Exercise:
         return ()
 
     @property
-    def copies(self) -> Mapping[str, Path]:
+    def definition_files(self) -> Mapping[str, Path]:
         """Return the files that define a teacher's exercise, as {path in its folder: source}. Else {}."""
         return {}
 

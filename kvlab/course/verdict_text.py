@@ -251,7 +251,7 @@ def _notes(verdict: Verdict, explained: int, whole: bool, folded: bool, columns:
     if part := last_part_that_works(verdict):
         yield with_command(f"{part.title} works. Watch it:", part.watch, columns), "bold"
     if verdict.older and not verdict.passed:
-        yield f"{chapter(int(verdict.chapter)).older}.", ""
+        yield f"{chapter(int(verdict.chapter)).outdated_starter_advice}.", ""
     if folded and verdict.passed:
         yield from ((in_words(check.measurement), "") for check in verdict.checks if check.measurement)
     if verdict.hotspot:

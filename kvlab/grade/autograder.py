@@ -88,7 +88,7 @@ def write_autograder(
             "a chapter's piece and its mydb have different points, and Gradescope has one maximum for all "
             "students. Make an assignment for each of the two"
         )
-    files = {name: file.read_bytes() for one in chapters for name, file in one.copies.items()}
+    files = {name: file.read_bytes() for one in chapters for name, file in one.definition_files.items()}
     settings = Settings(service, tuple(one.key for one in chapters), seed, has_cap)
     files["settings.json"] = msgspec.json.encode(settings)
     return _for_gradescope(files, out) if service == "gradescope" else _for_github(files, out)

@@ -23,7 +23,7 @@ def milestone_view(verdict: Verdict, text: str) -> dict[str, Any]:
     milestone = {
         "reached": verdict.progress.reached,
         "isNext": is_next,
-        "soFar": milestone_text.so_far(verdict.first or optional),
+        "soFar": milestone_text.failure_summary(verdict.first or optional),
         "measurement": msgspec.to_builtins(optional and optional.measurement),
         "checkpoint": msgspec.json.encode(checkpoint).decode(),
         "changed": changed_lines(checkpoint.text, text) if marks_lines else [],

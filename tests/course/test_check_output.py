@@ -424,7 +424,7 @@ def test_process_that_the_system_kills_is_an_accident_but_a_crash_is_a_fact(tmp_
 
 @pytest.mark.processes
 def test_time_by_the_clock_is_an_accident(tmp_path: Path, monkeypatch) -> None:
-    monkeypatch.setattr(child_process, "patience_s", lambda _: 0.3)
+    monkeypatch.setattr(child_process, "wall_timeout_s", lambda _: 0.3)
     waiting = "import threading\n\nthreading.Event().wait()\n\n\nclass Store("
     verdict = check_piece(STORE, piece(tmp_path, "class Store(", waiting))
     assert "Is this machine very busy?" in verdict.accident

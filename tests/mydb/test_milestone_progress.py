@@ -113,7 +113,7 @@ def test_page_marks_the_lines_since_the_checkpoint_and_no_square_fails_before_it
 
 def test_crash_ends_its_sentence_before_the_situation(check):
     verdict = check(solution_text(1, 1), None, mydb(1))
-    assert "KeyError: 'cart:42'. The situation: Ann" in milestone_text.so_far(verdict.first)
+    assert "KeyError: 'cart:42'. The situation: Ann" in milestone_text.failure_summary(verdict.first)
 
 
 def test_line_is_the_less_familiar_the_later_it_was_written():

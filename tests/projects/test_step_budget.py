@@ -39,7 +39,7 @@ def test_loop_may_use_its_whole_stretch_and_hardly_more(load, loop, stretch):
     work = load(f"def work(n):\n    {loop}\n", stretch * STRETCHES).work
     for _ in range(3):  # each begins at another place in a batch
         work(stretch - 1)
-        METER.wait()
+        METER.charge_wait()
     with pytest.raises(PieceFailed, match=rf"line 2: .* {stretch:,} steps without an `await`"):
         work(int(1.02 * stretch) + 3)
     with pytest.raises(PieceFailed):
@@ -67,7 +67,7 @@ def test_first_step_after_the_last_wait_is_refused(load):
     work = load("def work(): pass", steps=1_000_000).work
     work()
     for _ in range(1_000_000 // WAIT_STEPS + 1):
-        METER.wait()
+        METER.charge_wait()
     with pytest.raises(PieceFailed, match="steps in one check"):
         work()
 
@@ -91,7 +91,7 @@ def test_hotspot_is_the_function_around_the_loop_unless_messages_take_longer(loa
     assert (hotspot.function, hotspot.calls) == ("walk", 1000)
     assert hotspot.steps == pytest.approx(100_000, rel=0.05)
     for _ in range(1100):
-        METER.wait()
+        METER.charge_wait()
     assert METER.hotspot() is None
     load("def walk():\n    return [x for x in range(2000)]\nwalk()")
     assert METER.hotspot() == Hotspot("walk", 1, 2 * BATCH_MAX)
@@ -102,7 +102,7 @@ def test_loop_without_a_wait_has_pulses_and_a_block_apart_has_its_own_steps(load
     with METER.pulsing(lambda: pulses.append(1)):
         work(STRETCH - 1)
     assert len(pulses) > 100
-    with METER.apart():
+    with METER.separate_budget():
         work(STRETCH - 1)
 
 

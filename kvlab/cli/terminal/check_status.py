@@ -48,7 +48,9 @@ def status_lines(
     yield f"Checking {of.piece} ...{status_text.elapsed(seconds)}", "bold"
     if not status.total:
         return
-    so_far = status_text.so_far(status, has_milestones=bool(of.milestones), is_chapter=not of.optional)
+    so_far = status_text.progress_sentence(
+        status, has_milestones=bool(of.milestones), is_chapter=not of.optional
+    )
     yield from colored(wrapped(so_far, f"{status_text.progress_bar(status)} ", columns=columns))
     if with_task and status.milestone:
         yield from task_lines(of.milestone(status.milestone), label, columns)

@@ -80,7 +80,7 @@ def refresh_line_numbers(check_run: CheckRun, failure: Failure, piece: Path) -> 
     old = failure.counterexample
     assert old is not None
     new = unexplained(old.violation, piece)
-    with check_run.afterwards():
+    with check_run.while_reporting():
         scenario = parse(old.scenario)
         config = StartCluster(stages.find(check_run.config.stage), scenario.cluster.given).config()
         new = counterexample_of(old.violation, scenario, config, earlier=check_run.earlier)
@@ -91,7 +91,7 @@ def refresh_line_numbers(check_run: CheckRun, failure: Failure, piece: Path) -> 
         calls=new.calls,
         notes=new.notes or warnings[:1],
         steps=new.steps,
-        no_steps=check_run.no_steps or new.no_steps,
+        no_steps=check_run.report_error or new.no_steps,
     )
     return replace(failure, counterexample=found, likely=warnings[0].text if warnings else "")
 
@@ -126,7 +126,7 @@ def _counterexample(
         config = failure.config or check_run.config
         every = enumerate((StartCluster.of(config), *commands), 1)
         scenario = Scenario("check", tuple(Line(number, str(one), one) for number, one in every))
-        with check_run.afterwards():
+        with check_run.while_reporting():
             found = counterexample_of(failure.violation, scenario, config, earlier=check_run.earlier)
     is_outdated = failure.has_other_lines and bool(found.calls or found.events)
     return replace(
@@ -135,7 +135,7 @@ def _counterexample(
         is_random=failure.is_random,
         notes=found.notes or _lint_warnings(piece)[:1],
         printed=found.printed if failure.printed is None or is_outdated else failure.printed,
-        no_steps=check_run.no_steps or found.no_steps,
+        no_steps=check_run.report_error or found.no_steps,
     )
 
 
@@ -169,7 +169,7 @@ def _commands_for_failed_key(check_run: CheckRun, failure: CheckFailed) -> Seque
         return failure.lines
     lines = [one for one in failure.lines if not isinstance(one, Put | Get) or one.key == failure.key]
     try:
-        with METER.apart(), check_run.new_cluster() as cluster:
+        with METER.separate_budget(), check_run.new_cluster() as cluster:
             cluster.do(*lines)
     except CheckFailed:
         return failure.lines

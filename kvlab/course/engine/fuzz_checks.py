@@ -70,7 +70,9 @@ def fuzz(
 def _shrunk_failure(check_run: CheckRun, failed_run: Judged, work: float) -> CheckFailed:
     """Shrink a failed run for about `work` simulator steps at most (0: don't). Return its CheckFailed."""
     runs = (run for run in [failed_run])
-    (small,) = find_counterexample(runs, work=work, apart=check_run.afterwards, earlier=check_run.earlier)
+    (small,) = find_counterexample(
+        runs, work=work, apart=check_run.while_reporting, earlier=check_run.earlier
+    )
     return _failure_of(small)
 
 

@@ -152,20 +152,20 @@ class CheckRun:
         """A number that the check has measured, for its result."""
         self.demo: Sequence[Command] | None = None
         """A run that has passed, and that the reader should be able to watch."""
-        self.no_steps: NoSteps | None = None
+        self.report_error: NoSteps | None = None
         """An error of ours in the work on the report."""
 
     @contextmanager
-    def afterwards(self) -> Iterator[None]:
+    def while_reporting(self) -> Iterator[None]:
         """Isolate a block that shrinks or explains a failure, so that it can't change the check's outcome.
 
-        The block gets its own step budget. An exception is suppressed, and recorded in `self.no_steps`.
+        The block gets its own step budget. An exception is suppressed, and recorded in `self.report_error`.
         """
         try:
-            with METER.apart():
+            with METER.separate_budget():
                 yield
         except Exception as error:
-            self.no_steps = NoSteps.after(error)
+            self.report_error = NoSteps.after(error)
 
     @contextmanager
     def warmed_up_cluster(self) -> Iterator[CheckedCluster]:
@@ -193,7 +193,7 @@ class CheckRun:
             cluster.world.run(cluster.world.close())
             self.printed += cluster.world.print_log.prints()
 
-    def require_service(self) -> None:
+    def require_availability(self) -> None:
         """Check availability: raise CheckFailed if under `ok_percent` of the requests were served in time.
 
         Requests under faults are counted and judged separately. Their count is reset if this check passes.
@@ -312,7 +312,7 @@ class CheckedCluster:
         """Partition the network between these nodes and all others."""
         self.do(Partition((tuple(side), tuple(node for node in self.check_run.nodes if node not in side))))
 
-    def insist(self, command: Put | Get) -> None:
+    def retry(self, command: Put | Get) -> None:
         """Retry a request until it succeeds. After `requirements.recover_s` seconds, give up silently."""
         self.until(lambda: self.ask(command).outcome is Outcome.OK, step_ms=100)
 
@@ -430,7 +430,7 @@ class CheckedCluster:
 
     # -- agreeing --------------------------------------------------------------------------------
 
-    def agree(self) -> None:
+    def wait_for_convergence(self) -> None:
         """Wait until the running replicas of each key store the same valid value, or raise CheckFailed.
 
         It sends no gets. Later reads must find these values. Do nothing unless convergence is required.

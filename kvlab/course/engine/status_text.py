@@ -12,7 +12,7 @@ TRACING = "Looking for the lines that led to this ..."
 SHRINKING = "A random run has failed. Making it short enough to read ..."
 
 
-def so_far(status: CheckStatus, *, has_milestones: bool, is_chapter: bool = True) -> str:
+def progress_sentence(status: CheckStatus, *, has_milestones: bool, is_chapter: bool = True) -> str:
     """Return a progress message such as "3 of 8 checks pass so far.", or "milestones" if `has_milestones`.
 
     `is_chapter` only decides whether the message calls the exercise a "chapter" or a "step".

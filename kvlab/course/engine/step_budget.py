@@ -89,7 +89,7 @@ class Meter:
             self._pulse = before
 
     @contextmanager
-    def apart(self) -> Iterator[None]:
+    def separate_budget(self) -> Iterator[None]:
         """Give a `with` block a fresh budget of steps, and restore the old budget afterwards."""
         before = vars(self).copy()
         self.begin(self._file, self._steps)
@@ -120,10 +120,10 @@ class Meter:
         self._batch[:] = [True] * self._batch_size
         raise StopIteration
 
-    def wait(self) -> bool:
+    def charge_wait(self) -> bool:
         """Charge an `await` or a sent message to the step budget, and reset the endless loop detector.
 
-        Return True, so that the instrumented code can put `wait() and` before an expression.
+        Return True, so that the instrumented code can put `charge_wait() and` before an operand.
         """
         self.left -= WAIT_STEPS
         self._waits += 1
@@ -176,7 +176,7 @@ class CountedHost(NodeHost):
     def _send(self, to: NodeId, frame: Frame, question: str = "") -> None:
         """Send a message, and charge it to the step budget. In a reply, `question` is the request's ID."""
         if not self.dead:  # after a flood, a loop that only sends must still count as one without an `await`
-            METER.wait()
+            METER.charge_wait()
         super()._send(to, frame, question)
 
 
@@ -189,7 +189,7 @@ def run_counted(path: Path, tasks: Tasks | None = None) -> ModuleType:
         _TICKS: METER.ticks,
         _STEP: METER.ticks.__next__,
         _LOOP: compress,  # it takes one tick with each item of the loop
-        _WAIT: METER.wait,
+        _WAIT: METER.charge_wait,
         _CALLS: METER.calls,
     }
     return execute(path, MODULE, builtins_for(tasks) | counters, _compile_with_counters)

@@ -32,13 +32,13 @@ class _Worker:
 class WorkerPool(Executor):
     """While you wait for one part, the other workers run those that you'll want later."""
 
-    def __init__(self, local: Executor, size: int, *, whole: bool, current: str) -> None:
+    def __init__(self, local: Executor, size: int, *, keep_going: bool, current: str) -> None:
         """Fork up to `size` workers, each with a copy of the executor `local`.
 
-        With `whole`, the checks go on after a failure. `current` names the milestone to start on early.
+        With `keep_going`, the checks go on after a failure. `current` names the milestone to start on early.
         """
         super().__init__(local.runner, local.verify)
-        self._local, self._whole, self._current = local, whole, current
+        self._local, self._keep_going, self._current = local, keep_going, current
         self._workers: list[_Worker] = []
         self._given: dict[Part, _Worker] = {}
         with suppress(OSError):
@@ -65,7 +65,7 @@ class WorkerPool(Executor):
         If that worker is gone, do it here. Kill the other workers, unless the checks go on after a failure.
         """
         worker = self._given.get(part)
-        if not self._whole:
+        if not self._keep_going:
             for other in [one for one in self._workers if one is not worker]:
                 self._kill_worker(other)
         while worker in self._workers and worker.part is not None:
@@ -99,7 +99,7 @@ class WorkerPool(Executor):
             result = self.results.get(part.name)
             if result is None and part not in self._given:
                 waiting.append(part)
-            elif result is not None and not result.passed and not self._whole:
+            elif result is not None and not result.passed and not self._keep_going:
                 break
         return waiting
 

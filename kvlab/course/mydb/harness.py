@@ -409,7 +409,7 @@ class Run:
         async def ask() -> list[Sequence[str]]:
             answers: list[Sequence[str]] = []
             for key in keys:
-                METER.wait()  # it's our idea to ask so often without an `await`
+                METER.charge_wait()  # it's our idea to ask so often without an `await`
                 self.shop.question = node, key, ""
                 answers.append(await self.world.at(node, node_calls.replicas, key.encode()))
             self.shop.question = None

@@ -69,7 +69,7 @@ def report_heading(verdict: Verdict) -> str:
     return "" if is_named else f"Milestone: {current.rule}"
 
 
-def so_far(result: Check | None) -> str:
+def failure_summary(result: Check | None) -> str:
     """Return one line on how a milestone's check has failed, or "" if `result` is None or has no failure."""
     if result is None or result.failure is None:
         return ""
@@ -109,7 +109,7 @@ def next_lines(verdict: Verdict, columns: int) -> Iterator[tuple[str, str]]:
     yield "", ""
     yield from task_lines(milestone, OPTIONAL if verdict.passed else "Next", columns)
     yield "", ""
-    yield from _wrap_in_color(so_far(result), "", columns)
+    yield from _wrap_in_color(failure_summary(result), "", columns)
     if verdict.passed and result is not None and result.measurement is not None:
         yield from bar_lines(result.measurement, columns)
 

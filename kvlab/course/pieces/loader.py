@@ -74,7 +74,7 @@ def load_piece(chapter: Piece, path: str | Path, sees: Copies | None = None) -> 
     except PieceError as error:
         if not is_older(chapter, read_text(path)):
             raise
-        raise PieceError(path, error.line, f"{error.what}. {chapter.older}") from None
+        raise PieceError(path, error.line, f"{error.what}. {chapter.outdated_starter_advice}") from None
     return module
 
 

@@ -161,7 +161,7 @@ class Piece(Exercise, msgspec.Struct, frozen=True, forbid_unknown_fields=True, k
         return self.folder.parents[1] / "tests" / "chapters" / "wrong_answers" / self.folder.name
 
     @property
-    def older(self) -> str:
+    def outdated_starter_advice(self) -> str:
         """Return a message that tells the reader how to replace a file based on an outdated starter."""
         return (
             f"Your {self.piece} began with an earlier version of this chapter, and the lesson may use other "

@@ -192,5 +192,5 @@ def _used_key(shop: CheckedCluster) -> Key:
 
 
 def _still_right(shop: CheckedCluster, key: Key) -> None:
-    shop.agree()
+    shop.wait_for_convergence()
     read_everywhere(shop, [key], shop.check_run.nodes)

@@ -39,7 +39,7 @@ def same_values(check_run: CheckRun, _: ProjectCheck) -> None:
         for times in (1, 3):
             for key, (node, _other) in [*places.items()] * times:
                 shop.write(key, node, value)
-            shop.agree()
+            shop.wait_for_convergence()
         if (
             SAME in check_run.requirements.promises
         ):  # equal stores don't show whether the last writes have spread
@@ -47,7 +47,7 @@ def same_values(check_run: CheckRun, _: ProjectCheck) -> None:
         for next_value in (shop.new_value(), value):
             for key, (_node, other) in places.items():
                 shop.write(key, other, next_value)
-            shop.agree()
+            shop.wait_for_convergence()
             read_everywhere(shop, [*places], check_run.nodes)
 
 
@@ -78,11 +78,11 @@ def long_outage(check_run: CheckRun, spec: ProjectCheck) -> None:
             shop.wait(outage_ms)
             bring_back(shop, fault, gone)
             shop.situation += f" {outage_ms / 1000:g} s after the last of {count} writes"
-            shop.agree()
+            shop.wait_for_convergence()
             for key, node in zip([*old, *new], cycle(gone)):
                 shop.read(key, node)
             serve(shop, old, check_run.nodes)
-            shop.agree()
+            shop.wait_for_convergence()
 
 
 def one_restart(check_run: CheckRun, _: ProjectCheck) -> None:
@@ -92,12 +92,12 @@ def one_restart(check_run: CheckRun, _: ProjectCheck) -> None:
         for node in check_run.nodes:
             for _again in range(3):
                 shop.write(key, node)
-            shop.agree()
+            shop.wait_for_convergence()
             shop.do(Kill(node), Restart(node))
             shop.situation = f"only {node} has restarted, and then taken a write"
             shop.recover()
             shop.write(key, node)
-            shop.agree()
+            shop.wait_for_convergence()
             read_everywhere(shop, [key], check_run.nodes)
 
 
@@ -113,7 +113,7 @@ def write_in_repair(check_run: CheckRun, _: ProjectCheck) -> None:
             shop.situation = f"{node} took a write while it was passing on the one before"
             shop.write(key, node)
             shop.do(Heal())
-            shop.agree()
+            shop.wait_for_convergence()
 
 
 def _until_another_saves(shop: CheckedCluster, node: NodeName) -> None:

@@ -22,16 +22,16 @@ def half_write(check_run: CheckRun, _: ProjectCheck) -> None:
     for kind, writes_again in product(kinds, (False, True)):
         with check_run.warmed_up_cluster() as shop:
             shop.do(Skew(busiest, 1000 * check_run.requirements.skew_s))
-            shop.insist(Put(KEY, FIRST, busiest))
+            shop.retry(Put(KEY, FIRST, busiest))
             shop.situation = f"a write's `{kind}` has reached only {busiest}, and {writer} has restarted"
             for node in (*others, writer):
                 shop.do(Hold(kind, receiver=node, lost=True, name="half"))
             shop.do(Put(KEY, SECOND, writer), Kill(writer), Restart(writer), Release("half"))
             if writes_again:
                 shop.cut([busiest])
-                shop.insist(Put(KEY, LAST, writer))
+                shop.retry(Put(KEY, LAST, writer))
                 shop.do(Get(KEY, writer), Heal())
-            shop.insist(Get(KEY, busiest))
+            shop.retry(Get(KEY, busiest))
             _read_apart(shop, [busiest], writer)  # a repair that the read didn't wait for is lost
 
 
@@ -40,7 +40,7 @@ def second_fault(check_run: CheckRun, _: ProjectCheck) -> None:
     ranked, kinds = _validate(check_run)
     for kind, mishap in product(kinds, (_failed_write_back, _overtaken_retry)):
         with check_run.warmed_up_cluster() as shop:
-            shop.insist(Put(KEY, FIRST, ranked[0]))
+            shop.retry(Put(KEY, FIRST, ranked[0]))
             shop.wait(check_run.requirements.answer_ms)
             mishap(shop, kind, ranked)
 
@@ -62,7 +62,7 @@ def _overtaken_retry(shop: CheckedCluster, kind: str, ranked: Nodes) -> None:
         shop.do(Hold(kind, writer, node, ms=step_ms, lost=True))
     requests = [Put(KEY, SECOND, writer), Get(KEY, busiest), Put(KEY, LAST, busiest), Get(KEY, busiest)]
     shop.overlap(*(At(number * step_ms, request) for number, request in enumerate(requests)))
-    shop.insist(Get(KEY, busiest))
+    shop.retry(Get(KEY, busiest))
     shop.do(Check(LINEAR))
 
 
@@ -74,14 +74,14 @@ def old_value(check_run: CheckRun, _: ProjectCheck) -> None:
     _ranked, kinds = _validate(check_run)
     for kind in kinds:
         with check_run.warmed_up_cluster() as shop:
-            shop.insist(Put(KEY, FIRST, check_run.nodes[0]))
+            shop.retry(Put(KEY, FIRST, check_run.nodes[0]))
             shop.wait(check_run.requirements.answer_ms)
             behind, ahead, third, *_rest = dict.fromkeys([*shop.keepers(KEY), *check_run.nodes])
             shop.situation = (
                 f"{behind} has missed a write, and the next write's `{kind}` reached only {ahead}"
             )
             shop.cut([behind])
-            shop.insist(Put(KEY, SECOND, ahead))
+            shop.retry(Put(KEY, SECOND, ahead))
             shop.wait(check_run.requirements.answer_ms)
             for node in check_run.nodes:
                 if node != ahead:
@@ -98,13 +98,13 @@ def late_copy(check_run: CheckRun, _: ProjectCheck) -> None:
     answer_ms = check_run.requirements.answer_ms
     for via, only_if in product((quietest, busiest), conditions):
         with check_run.warmed_up_cluster() as shop:
-            shop.insist(Put(KEY, FIRST, via))
+            shop.retry(Put(KEY, FIRST, via))
             shop.situation = "the messages of a change arrive a second time, after the next change"
             shop.do(Hold("all", ms=answer_ms, copies=True, name="late"))
             shop.do(Put(KEY, SECOND, via, only_if=only_if), Wait(answer_ms))
-            shop.insist(Put(KEY, FIRST, via))
+            shop.retry(Put(KEY, FIRST, via))
             shop.do(Release("late"), Wait(answer_ms))
-            shop.insist(Get(KEY, via))
+            shop.retry(Get(KEY, via))
             shop.do(Check(LINEAR))
 
 
@@ -119,7 +119,7 @@ def cut_off(check_run: CheckRun, _: ProjectCheck) -> None:
                 *(Skew(node, -1000 * check_run.requirements.skew_s) for node in sleepers),
                 *map(Pause, sleepers),
             )
-            shop.insist(Put(KEY, SECOND, rest[0]))
+            shop.retry(Put(KEY, SECOND, rest[0]))
             shop.do(*map(commands.Resume, sleepers))
             shop.do(Put(KEY, LAST, old, only_if=(SECOND,)) if pays else Get(KEY, old), Check(LINEAR))
             if not paused:
@@ -133,7 +133,7 @@ def takeover(check_run: CheckRun, _: ProjectCheck) -> None:
     with check_run.warmed_up_cluster() as shop:
         few, rest = _cut_minority(shop, ranked[0], ranked)
         shop.do(*(Put(key, FIRST, few[0], within=5) for key in shop.new_keys(10)))  # many, and none counts
-        shop.insist(Put(KEY, SECOND, rest[0]))
+        shop.retry(Put(KEY, SECOND, rest[0]))
         stay, move = (busiest := _busiest_first(shop, rest))[: len(few)], busiest[len(few) :]
         shop.situation += f". Then {move[0]} has restarted, and changed sides"
         shop.do(*map(Kill, move), *map(Restart, move))
@@ -153,7 +153,7 @@ def takeover(check_run: CheckRun, _: ProjectCheck) -> None:
         shop.do(*map(Kill, shared), Wait(5))  # its answer still arrives
         shop.cut(left)
         _start(shop, [*right, *shared])
-        shop.insist(Put(KEY, SECOND, right[0]))
+        shop.retry(Put(KEY, SECOND, right[0]))
         _read_apart(shop, right, left[0])
 
 
@@ -193,5 +193,5 @@ def _start(shop: CheckedCluster, nodes: Nodes) -> None:
 def _read_apart(shop: CheckedCluster, away: Nodes, via: NodeName) -> None:
     """Cut these servers off, read at another one, and judge all that customers have heard."""
     shop.cut(away)
-    shop.insist(Get(KEY, via))
+    shop.retry(Get(KEY, via))
     shop.do(Check(LINEAR))

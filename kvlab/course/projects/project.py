@@ -98,14 +98,14 @@ class Project(DesignExercise, frozen=True, kw_only=True):
         return f"projects/{self.name}"
 
     @property
-    def copies(self) -> dict[str, Path]:
+    def definition_files(self) -> dict[str, Path]:
         if not self.is_teachers:
             return {}
         folder = f"{self.name}{starters.COPIES}"
         return {self.key: self.path} | {f"{folder}/{file.name}": file for file in self.source_files}
 
     def given_files(self) -> dict[str, str]:
-        return super().given_files() | {name: read_text(file) for name, file in self.copies.items()}
+        return super().given_files() | {name: read_text(file) for name, file in self.definition_files.items()}
 
     # The methods below import late, because most commands only list exercises, and need no simulator.
 

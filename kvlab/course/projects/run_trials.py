@@ -56,7 +56,7 @@ def run_trials(
     for trial in (check.trial, *check.also):
         if trial is not CheckKind.RANDOM:
             TRIALS[trial](check_run, check)
-            check_run.require_service()
+            check_run.require_availability()
     for attack in attacks:
         if attack.check == check.name:
             run_attack(check_run, attack, starter_text)

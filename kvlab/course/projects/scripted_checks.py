@@ -44,7 +44,7 @@ def shares(check_run: CheckRun, _: ProjectCheck) -> None:
         for node in [*check_run.nodes, *reversed(check_run.nodes)]:
             for key in keys:
                 shop.write(key, node)
-            shop.agree()
+            shop.wait_for_convergence()
             read_everywhere(shop, keys, check_run.nodes)
 
 
@@ -108,7 +108,7 @@ def returns(check_run: CheckRun, spec: ProjectCheck) -> None:
                 take_away(shop, fault, gone)
                 _write_apart(shop, keys, rest, gone if fault is Fault.PARTITION else ())
                 bring_back(shop, fault, gone)
-                shop.agree()
+                shop.wait_for_convergence()
                 serve(
                     shop, shop.new_keys(len(check_run.nodes)), check_run.nodes
                 )  # other keys, or it would repair
@@ -126,12 +126,12 @@ def cut_and_restart(check_run: CheckRun, _: ProjectCheck) -> None:
         shop.do(Heal())
         shop.situation = "all servers have restarted during a cut, and then it has healed"
         shop.recover()
-        shop.agree()
+        shop.wait_for_convergence()
         read_everywhere(shop, keys, check_run.nodes)
         shop.situation = CALM
         restart_all(shop)  # a write must also replace the values from before a restart
         serve(shop, keys, check_run.nodes)
-        shop.agree()
+        shop.wait_for_convergence()
 
 
 def survivors(check_run: CheckRun, _: ProjectCheck) -> None:
@@ -140,7 +140,7 @@ def survivors(check_run: CheckRun, _: ProjectCheck) -> None:
             with check_run.warmed_up_cluster() as shop:
                 take_away(shop, Fault.DEATH, gone)
                 serve(shop, shop.new_keys(len(rest)), rest)
-                shop.agree()
+                shop.wait_for_convergence()
 
 
 def cut_and_death(check_run: CheckRun, _: ProjectCheck) -> None:
@@ -160,7 +160,7 @@ def cut_and_death(check_run: CheckRun, _: ProjectCheck) -> None:
             shop.do(Kill(writer), Heal())
             shop.situation = f"{writer} took a write during a cut and died. Then the cut has healed"
             shop.recover()
-            shop.agree()
+            shop.wait_for_convergence()
             read_everywhere(shop, keys[:2], others)
 
 
@@ -176,7 +176,7 @@ def bad_network(check_run: CheckRun, _: ProjectCheck) -> None:
         shop.wait(500)
         shop.do(Heal())
         shop.situation = "messages got lost, or came late or twice. Now the network is healthy again"
-        shop.agree()
+        shop.wait_for_convergence()
         read_everywhere(shop, keys, check_run.nodes)
 
 
@@ -189,7 +189,7 @@ def clocks(check_run: CheckRun, _: ProjectCheck) -> None:
         shop.recover()
         for node in (fast, *others, slow):
             serve(shop, keys, [node])
-            shop.agree()
+            shop.wait_for_convergence()
         read_everywhere(shop, keys, check_run.nodes)
 
 
@@ -228,7 +228,7 @@ def stocked(shop: CheckedCluster, count: int = KEYS) -> list[Key]:
     keys = shop.new_keys(count)
     for key, node in zip(keys, cycle(shop.check_run.nodes)):
         shop.write(key, node)
-    shop.agree()
+    shop.wait_for_convergence()
     return keys
 
 

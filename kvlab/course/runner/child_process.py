@@ -72,7 +72,7 @@ class GraderOutput(msgspec.Struct, frozen=True):
     questions: FileQuestions | None = None
 
 
-def patience_s(limit_s: float) -> float:
+def wall_timeout_s(limit_s: float) -> float:
     """Return the wall-clock timeout, in seconds, for a process with this limit of CPU time."""
     return 2 * limit_s + 10
 
@@ -106,7 +106,7 @@ class GraderProcess:
         """
         self._used = True
         with self._stderr as stderr, tempfile.TemporaryDirectory(prefix="kvlab-check-") as folder:
-            secret, wait_s = secrets.token_hex(16), patience_s(job.limit_s)
+            secret, wait_s = secrets.token_hex(16), wall_timeout_s(job.limit_s)
             answer, traceback = AnswerReader(Path(folder, "answer"), secret), Path(folder, "traceback")
             whole = replace(job, folder=folder, secret=secret, wait_s=wait_s)
             # With a timeout of its own, `communicate` would look only every 50 ms whether it has ended.
@@ -228,7 +228,7 @@ def _unfinished_verdict(exercise: Exercise, empty: Verdict, output: GraderOutput
     if output.code == Ending.WAITED and output.traceback:
         # We can't tell code that waits for a lock from a machine that has no time for it.
         place = f" Does line {line} wait for something?" if line else ""
-        said = f"they weren't done after {patience_s(limit_s):g} s. Is this machine very busy?{place}"
+        said = f"they weren't done after {wall_timeout_s(limit_s):g} s. Is this machine very busy?{place}"
         return _without_grade(empty, said)
     if output.code == -signal.SIGXCPU and exercise.is_design:
         # A design's budgets are in simulated time. A faster machine might have finished.

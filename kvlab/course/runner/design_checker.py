@@ -131,7 +131,7 @@ class DesignChecker:
             passed = self.options.checkpoint.passed if self.options.checkpoint else ()
             current = next((part.group for part in self.parts if part.group not in passed), "")
             executor = WorkerPool(
-                executor, self.options.cores, whole=self._continues_after_failure, current=current
+                executor, self.options.cores, keep_going=self._continues_after_failure, current=current
             )
         if known is not None:
             self._reused = still_valid(known, read_text(self.piece))

@@ -100,7 +100,7 @@ class NodeDebugger(Debugger):
 
     def interaction(self, *args: Any) -> None:
         self._say_where(args[0])
-        with METER.apart(), _interruptible():
+        with METER.separate_budget(), _interruptible():
             METER.begin(self._file, sys.maxsize)  # an expression may call the reader's code for long
             super().interaction(*args)
 

@@ -27,7 +27,7 @@ def parts_for_page(project: DesignExercise) -> list[dict[str, Any]]:
                 "unit": part.unit,
                 "isOwn": part.is_own,
                 "square": square,
-                "soFar": status_text.so_far(
+                "soFar": status_text.progress_sentence(
                     status, has_milestones=bool(project.milestones), is_chapter=not project.optional
                 ),
                 "label": status_text.now_checking(status),

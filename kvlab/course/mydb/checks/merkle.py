@@ -216,7 +216,7 @@ def _repair_a_few(run: Run, carts: int, before: str = "") -> float:
 
 def _repair_in_a_large_store(harness: Harness, small_ms: float) -> None:
     """The task allows slow code. So running out of steps ends this run, but doesn't fail it."""
-    with METER.apart():
+    with METER.separate_budget():
         try:
             with harness.cluster() as run:
                 run.say(f"Customers save {LARGE_STORE} carts.")

@@ -47,7 +47,7 @@ def _reads_that_it_rests_on(lines: Sequence[Command], nodes: int) -> int:
 def _heard(check_run: CheckRun, lines: Sequence[Command], key: Key) -> Hashable:
     """Return how each write of the key ends, and what the last line finds. None if that line doesn't fail."""
     try:
-        with METER.apart(), check_run.new_cluster() as shop:
+        with METER.separate_budget(), check_run.new_cluster() as shop:
             shop.do(*lines)
     except CheckFailed:
         return None

@@ -211,7 +211,7 @@ class ExercisePage(BookPage):
         elif cap := about_cap(verdict):
             yield said(cap)
         if verdict.older:
-            yield said(f"{self._chapter.older}.")
+            yield said(f"{self._chapter.outdated_starter_advice}.")
         buttons = [Button("Show a tip", CallPage(self._hint))]
         buttons += self._ways_to_start_over(verdict)
         if (here := stop_of_code(self._of.key, self._context.reader.noted)) is not None:

@@ -107,7 +107,7 @@ class ProjectPage(ExercisePage):
         if status.total:
             rows.append(
                 said(
-                    status_text.so_far(
+                    status_text.progress_sentence(
                         status, has_milestones=bool(project.milestones), is_chapter=not project.optional
                     )
                 )

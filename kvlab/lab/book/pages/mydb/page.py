@@ -157,7 +157,7 @@ class MydbPage(ProjectPage):
                 yield from self._task_of(milestone, "Milestone")
             return
         yield from self._task_of(milestone, "Next")
-        yield said(milestone_text.so_far(check))
+        yield said(milestone_text.failure_summary(check))
         if check.found_mistake:  # each milestone has its own fold, so the next one begins closed
             yield Fold(
                 "Why does my file do that?", Unfold(FIRST_REPORT_FOLD + verdict.progress.reached), report
