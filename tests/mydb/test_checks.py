@@ -3,7 +3,7 @@
 import pytest
 
 from kvlab.course.engine.measurement_text import measurement_lines
-from kvlab.course.engine.run_checks import run_checks
+from kvlab.course.engine.run_checks import PartRunner, run_checks
 from kvlab.course.mydb.harness import Run
 from kvlab.course.mydb.step import mydb
 from kvlab.course.mydb.task import EARLIER
@@ -83,6 +83,14 @@ def test_file_of_the_chapter_before_earns_no_points(chapter):
         mydb(chapter), mydb(chapter).starter_file, CheckOptions(restricted=False)
     ).verdict()
     assert (verdict.passed, verdict.score, verdict.is_grade) == (False, 0, True)
+
+
+def test_bug_in_the_optional_milestone_is_ours_and_names_that_milestone(monkeypatch):
+    monkeypatch.setattr("kvlab.course.mydb.checks.tree_search.searches_level_by_level", lambda _: 1 / 0)
+    (optional,) = [part for part in mydb(9).check_parts() if part.is_optional]
+    result = PartRunner(mydb(9), mydb(9).solution_file, seed=1).run(optional)
+    assert result.outcome is CheckOutcome.OURS
+    assert result.failure.why == "the check searches_level_by_level has a bug"
 
 
 @pytest.mark.parametrize(

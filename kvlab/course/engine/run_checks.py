@@ -166,7 +166,8 @@ class PartRunner:
         except MemoryError:
             raise
         except Exception as error:
-            failure = CheckFailed(v.Unchecked(reason=described(error)), f"the check {part.check} has a bug")
+            story = f"the check {part.check or part.milestone} has a bug"
+            failure = CheckFailed(v.Unchecked(reason=described(error)), story)
             failure.outcome = CheckOutcome.OURS
         return failure if METER.error is None else _out_of_steps(METER.error, failure)
 
