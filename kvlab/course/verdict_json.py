@@ -68,7 +68,7 @@ def junit(verdicts: Sequence[Verdict]) -> str:
         suite = ElementTree.SubElement(
             suites,
             "testsuite",
-            name=f"{label(verdict.chapter)}: {verdict.title}",
+            name=_xml_safe(f"{label(verdict.chapter)}: {verdict.title}"),
             tests=str(len(verdict.checks) + bool(why)),
             failures=str(len(verdict.checks) - verdict.count - skipped),
             errors=str(int(bool(why))),

@@ -519,6 +519,11 @@ def test_junit_replaces_only_the_characters_that_xml_forbids(code: int) -> None:
     assert [failure.get("message") for failure in report.iter("failure")] == [f"?{allowed}"]
 
 
+def test_junit_replaces_a_forbidden_character_in_a_teachers_title() -> None:
+    (suite,) = ET.fromstring(verdict_json.junit([msgspec.structs.replace(VERDICT, title="Rush\x0bhour")]))
+    assert suite.get("name") == "chapter 1: Rush?hour"
+
+
 def test_gradescope_has_a_point_per_check() -> None:
     found = json.loads(verdict_json.gradescope([VERDICT]))
     assert [test["score"] for test in found["tests"]] == [1, 0, 0]
