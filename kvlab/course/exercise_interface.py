@@ -261,8 +261,8 @@ class Exercise:
     ) -> Verdict:
         """Return the verdict with its checkpoint updated: a copy of the code at its last new milestone.
 
-        `before` is the saved checkpoint, or None to keep none. `text` is the checked code.
-        `previous_text` is the code that the reader began this exercise with, or "" for the starter.
+        `before` is the saved checkpoint. None turns checkpoints off. `text` is the checked code. It counts
+        as unedited if it equals `previous_text`, the code that the reader began with ("": the starter).
         An exercise without milestones returns the verdict unchanged.
         """
         return verdict

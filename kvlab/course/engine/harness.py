@@ -398,7 +398,7 @@ class CheckedCluster:
         return result
 
     def _allow_unseen_siblings(self, put: Put) -> None:
-        """Read the key before a put. Values that this read misses survive the put, so keep allowing them."""
+        """Read the key that `put` will write. Add the values it misses to `self.maybe`: they'll survive."""
         seen = self.ask(Get(put.key, put.via)).values
         latest = self._latest[put.key].values()
         self.maybe[put.key] += [values for values in latest if not set(values) <= set(seen)]

@@ -39,9 +39,10 @@ def save(workspace: Workspace, exercise: Exercise, verdict: Verdict) -> None:
 
 
 def save_early(workspace: Workspace, exercise: Exercise, status: CheckStatus, text: str) -> None:
-    """Save the code `text` as the last good version before its checks end, because an edit may cancel them.
+    """Save the exercise's checkpoint while its checks still run, because an edit may cancel them.
 
-    Do so if `status` has a valid grade, or has just passed all the milestones that are new in this exercise.
+    If `status` already has a verdict, save its checkpoint, unless a bug or the machine has spoiled it.
+    Otherwise, save the checked code `text` once it passes all milestones that are new in this exercise.
     """
     if status.verdict is not None:
         if status.verdict.is_grade:

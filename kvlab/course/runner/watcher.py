@@ -134,7 +134,7 @@ class FileWatcher:
         return verdict
 
     def _file_version(self) -> str:
-        """Return the digests of the reader's file, or "" if it's missing or there is no workspace."""
+        """Return the hashes of the watched file as "file=... code=...", or "" without file or workspace."""
         return self.workspace.version(self.exercise) if self.workspace else ""
 
     def _save_progress(self, verdict: Verdict, version: str) -> None:
