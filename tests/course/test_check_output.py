@@ -5,6 +5,7 @@ from __future__ import annotations
 import importlib
 import json
 import re
+import signal
 import xml.etree.ElementTree as ET
 from pathlib import Path
 from unittest.mock import Mock
@@ -14,6 +15,7 @@ import pytest
 from hypothesis import settings
 
 from kvlab.course import checking, verdict_json
+from kvlab.course.catalog import find_exercise
 from kvlab.course.pieces import loader
 from kvlab.course.runner import child_process, hypothesis_setup
 from kvlab.course.runner.child_process import GraderOutput, PieceGone, check_piece
@@ -428,6 +430,15 @@ def test_time_by_the_clock_is_an_accident(tmp_path: Path, monkeypatch) -> None:
     waiting = "import threading\n\nthreading.Event().wait()\n\n\nclass Store("
     verdict = check_piece(STORE, piece(tmp_path, "class Store(", waiting))
     assert "Is this machine very busy?" in verdict.accident
+
+
+@pytest.mark.parametrize(("key", "is_grade"), [(1, True), ("mydb-1", False)])
+def test_cpu_limit_fails_a_piece_but_gives_a_design_no_grade(key, is_grade) -> None:
+    exercise = find_exercise(key)
+    process = Mock(**{"run.return_value": GraderOutput((), "", "", -signal.SIGXCPU)})
+    verdict = check_piece(exercise, exercise.solution_file, process=process)
+    assert (verdict.passed, verdict.is_grade) == (False, is_grade)
+    assert f"{exercise.limit_s:g} s" in verdict.problem.got
 
 
 def test_one_failed_check_of_the_main_idea_is_enough_for_less_than_half() -> None:

@@ -105,6 +105,18 @@ def test_stored_verdict_is_for_one_exercise_seed_python_kvlab_and_text(piece, mo
     assert cache(piece).verdict() is None
 
 
+def test_update_of_a_file_in_a_subfolder_changes_the_cache_key(tmp_path):
+    files_in = result_cache._files_in  # noqa: SLF001  # a process computes the key only once
+    (checks := tmp_path / "mydb" / "checks").mkdir(parents=True)
+    (checks / "ring.py").write_text("GOAL = 1")
+    before = [*files_in(tmp_path)]
+    (checks / "__pycache__").mkdir()
+    (checks / "__pycache__" / "ring.py").touch()
+    assert [*files_in(tmp_path)] == before
+    (checks / "ring.py").write_text("GOAL = 10")
+    assert [*files_in(tmp_path)] != before
+
+
 def test_stored_verdict_follows_the_checkpoint_of_now(piece):
     all_passed = Checkpoint(tuple(one.name for one in OF.milestones), "x")
     assert cache(piece, checkpoint=all_passed).verdict().progress.has_regressed

@@ -68,6 +68,14 @@ def test_file_that_is_saved_during_its_check_has_no_verdict_and_is_due_again(min
 
 
 @pytest.mark.processes
+def test_deleted_file_is_no_save(mine):
+    with PieceWatcher(mine, PLACEMENT) as watching:
+        watching.check()
+        watching.piece.unlink()
+        assert not is_saved(watching)
+
+
+@pytest.mark.processes
 def test_accident_leaves_the_progress_alone(mine):
     with PieceWatcher(mine, PLACEMENT) as watching:
         watching.piece.write_text("import signal\nsignal.raise_signal(signal.SIGKILL)\n")

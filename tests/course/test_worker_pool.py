@@ -56,10 +56,11 @@ def test_what_ends_a_worker_is_reported_as_without_workers(line, problem, tmp_pa
     assert problem in the_same_with_any_cores(find_exercise("too-big"), piece, run_all=False).problem.got
 
 
-def test_grader_does_the_parts_of_workers_that_are_gone(tmp_path):
+@pytest.mark.parametrize("mistake", [{}, {"store[key] = value": "store[key] = 1 / 0"}])
+def test_grader_does_the_parts_of_workers_that_are_gone(mistake, tmp_path):
     ends_each_worker = "import posix, kvlab\nif posix.getpid() != posix.getpgrp():\n    posix._exit(9)"
-    piece = edited(1, {"import kvlab": ends_each_worker}, tmp_path)
-    assert check_piece(mydb(1), piece, CheckOptions(run_all=False, cores=2)).passed
+    piece = edited(1, {"import kvlab": ends_each_worker} | mistake, tmp_path)
+    assert the_same_with_any_cores(mydb(1), piece, run_all=False).passed == (not mistake)
 
 
 @pytest.mark.skipif(not hasattr(os, "pidfd_open"), reason="it looks at Linux's list of processes")

@@ -3,6 +3,7 @@
 import re
 
 import pytest
+from msgspec.structs import replace
 
 from kvlab import stages
 from kvlab.course.mydb import check_thresholds
@@ -23,6 +24,13 @@ def test_task_is_a_small_step(of):
     assert len(ours.splitlines()) - len(of.starter_text.splitlines()) <= 40
     assert 3 <= len(of.checks) <= 8
     assert of.letter.count("\n| `") <= 3, "a letter's table explains at most three new things of kvlab"
+
+
+@pytest.mark.parametrize(("step", "solution", "replicas"), [(2, 2, 3), (2, 3, 1), (3, 2, 1)])
+def test_file_without_replicas_keeps_all_keys_everywhere_only_before_the_ring(step, solution, replicas):
+    piece = mydb(solution).solution_file
+    stage = replace(declared(piece), replicas_min=1)
+    assert mydb(step).stage_to_check(stage, piece).replicas_min == replicas
 
 
 def test_some_task_states_each_limit():

@@ -11,6 +11,8 @@ import pytest
 
 from kvlab.course import verdict_json
 from kvlab.course.catalog import find_exercise
+from kvlab.course.engine.counterexample_text import counterexample_lines, lines_before_the_trace
+from kvlab.course.engine.status_text import SHRINKING
 from kvlab.course.runner.child_process import check_piece
 from kvlab.course.runner.design_checker import DesignChecker
 from kvlab.course.runner.job import CheckOptions
@@ -67,6 +69,18 @@ def test_explanation_stands_in_for_the_lines_of_the_scenario(tmp_path: Path, che
 def test_only_the_first_failure_is_explained(tmp_path: Path) -> None:
     checks = graded(tmp_path, ALONE, SCRIPTED, RANDOM).checks
     assert [check.failure and bool(check.failure.counterexample.steps) for check in checks] == [True, False]
+
+
+def test_unexplained_random_run_says_how_to_get_its_explanation(tmp_path: Path) -> None:
+    _, unexplained = graded(tmp_path, ALONE, SCRIPTED, RANDOM).checks
+    lines = [line for line, _ in counterexample_lines(unexplained, 80, None)]
+    assert "If you run only this check, kvlab shortens and explains it." in words(lines)
+
+
+def test_random_run_shows_no_headline_that_shrinking_may_change(tmp_path: Path) -> None:
+    (check,) = graded(tmp_path, ALONE, RANDOM).checks
+    lines = [line for line, _ in lines_before_the_trace(check, 80)]
+    assert words(lines) == f"Check: {check.rule} {SHRINKING}"
 
 
 def test_slow_answer_is_explained_though_no_line_fails(tmp_path: Path) -> None:
