@@ -6,12 +6,10 @@ import json
 import pytest
 
 from kvlab.web.publish.bundle.eager_imports import files_loaded_by
-from kvlab.web.publish.bundle.pack import FOR_FIGURES, files_of
+from kvlab.web.publish.bundle.pack import AS_TEXT, FOR_FIGURES, files_of
 from tests.site.visit import ask
 
 FOR_BUILD = (*FOR_FIGURES[:3], "python-whole.zip", "source.zip", "course.zip")
-ONLY_IF_IMPORTED = ("kvlab.course.", "kvlab.fuzz.", "kvlab.web.")
-"""Packages with modules for Build. A lesson's worker imports none of their modules by a computed name."""
 
 
 @pytest.fixture
@@ -37,24 +35,27 @@ def test_lesson_asks_for_no_file_of_the_exercises(page, files):
 
 
 def imports_of(source):
+    """Yield each name that may be an imported module, also one in a text such as "kvlab.world.host:Host"."""
     for node in ast.walk(ast.parse(source)):
         if isinstance(node, ast.Import):
             yield from (alias.name for alias in node.names)
         elif isinstance(node, ast.ImportFrom):
             yield from (node.module, *(f"{node.module}.{alias.name}" for alias in node.names))
+        elif isinstance(node, ast.Constant) and isinstance(node.value, str) and ":" in node.value:
+            yield node.value.partition(":")[0]
 
 
-def test_lesson_gets_no_module_of_the_course_that_it_cannot_import():
+def test_lesson_gets_no_module_that_it_cannot_import():
     packed = {
         path.removesuffix(".py").removesuffix("/__init__").replace("/", "."): source
         for path, source in files_of("store").items()
+        if path.endswith(".py") and not path.startswith(AS_TEXT)
     }
     waiting = ["kvlab.web.json_api", "kvlab.web.stdlib_fallback"]
     while waiting:
         if (module := waiting.pop()) in packed:
             waiting += [module.rpartition(".")[0], *imports_of(packed.pop(module))]
-    unused = [module for module in packed if module.startswith(ONLY_IF_IMPORTED)]
-    assert not unused, "add these to ONLY_TO_WORK in pack.py"
+    assert not list(packed), "add these to ONLY_TO_WORK in pack.py"
 
 
 def test_only_imports_at_the_top_of_a_file_load_a_module():

@@ -70,7 +70,10 @@ LEFT_OUT = (
 ONLY_TO_WORK = (
     *("cluster.py", "course/", "design/probes/", "facts/design/", "fuzz/search.py", "grade/", "lab/"),
     *("game/defense/author_report.py", "game/own_code/check_playback.py", "game/validate_case.py"),
-    *("scorecard.py", "world/blocking.py"),
+    *("debugger/source_file.py", "facts/large_cluster.py", "monitor/", "scorecard.py", "text/prefix.py"),
+    *("game/saved/check_guarantee.py", "game/saved/write.py", "version.py"),
+    *("script/cancel_safe_session.py", "script/debugger.py", "script/help.py"),
+    *("world/blocking.py", "world/child_imports.py", "world/log_folders.py"),
     *("web/cluster/fuzz_playback.py", "web/cluster/fuzz_sentences.py", "web/debugger/"),
     *("web/design_checks.py", "web/design_pictures/", "web/exercises.py", "web/finale.py"),
     *("web/interruption.py", "web/milestone_view.py", "web/own_code.py", "web/question_view.py"),
