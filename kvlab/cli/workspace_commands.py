@@ -24,6 +24,7 @@ from kvlab.course.chapters import chapters
 from kvlab.course.curriculum import Step, Stop, Track
 from kvlab.course.exercise_interface import Exercise, ExerciseHint, Milestone
 from kvlab.course.mydb.milestone_text import task_lines
+from kvlab.course.mydb.registry import SOLUTION_NAMES
 from kvlab.course.progress import current_exercise, starting_file, user_state
 from kvlab.course.progress.file import PROGRESS
 from kvlab.course.projects.project import find
@@ -253,7 +254,7 @@ def solution_command(chapter: str, give_up: bool) -> None:
     click.echo(text, nl=False)
 
 
-_DESIGNS = (*EXAMPLES, *CHAPTERS)
+_DESIGNS = tuple(dict.fromkeys((*EXAMPLES, *SOLUTION_NAMES)))
 _NEXT_DAY = {"dictionary": DAYS[0], **dict(zip(UNFINISHED, DAYS, strict=True))}
 """The designs that come with the bad days, each with the first day that it fails."""
 
