@@ -68,7 +68,7 @@ class WrongOutcome(_Violation, frozen=True, kw_only=True):
 
 
 class NoRefusal(_Violation, frozen=True, kw_only=True):
-    """A request should have failed at once, because its node knew that too few others are alive."""
+    """A request should have been refused at once, such as when its node knows that too few are alive."""
 
     client: str = ""
     outcome: str
