@@ -391,7 +391,8 @@ def test_real_processes_run_a_demo_and_all_end() -> None:
         await shows(pilot, app, "2 of 4", "5/5 up", "right arrow: see")
         pids.update(node.pid for node in app.driver.model.nodes.values())
 
-    demo(back, make=live)
+    # On busy cores, a real node can need more than 200 ms to answer.
+    demo(back, TALK.replace("timeout=200ms", "timeout=1s"), make=live)
     assert len(pids) == 10
     assert not [pid for pid in pids if psutil.pid_exists(pid)]
 
