@@ -132,6 +132,15 @@ def test_only_passed_milestones_and_lines_that_are_new_for_this_reader_are_asked
     assert about(1, earlier=solution_text(1)) == FileQuestions()
 
 
+@pytest.mark.long
+@pytest.mark.parametrize("seed", "123")
+def test_question_about_a_given_milestone_has_a_change_that_does_harm(seed):
+    (one,) = about(1, seed=seed, about=("counts_a_read_as_a_use",)).questions
+    assert "Ben reads cart:42." in one.story
+    assert one.goes_wrong
+    assert about(1, seed=seed, about=("has_no_situation",)) == FileQuestions()
+
+
 KEEP = "self.disk[key] = max(self.disk.get(key, NEVER), version)"
 
 

@@ -25,6 +25,8 @@ class Wanted(msgspec.Struct, frozen=True, kw_only=True):
     """The reader's file of the chapter before, if it's known. Its lines aren't new, and neither are ours."""
     failed: tuple[str, ...] = ()
     """The milestones that it doesn't pass."""
+    about: tuple[str, ...] = ()
+    """If there are any, ask only about these milestones, and only about changes that do harm."""
     count: int = COUNT
     with_accounts: bool = False
     """Also tell the steps of each run. That can take seconds."""

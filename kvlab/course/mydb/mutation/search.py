@@ -52,13 +52,14 @@ def questions_about(task: MydbStep, text: str, wanted: Wanted) -> FileQuestions:
     """The text must be one that the checks could run."""
     new = new_lines(text, wanted.earlier) & new_lines(text, task.starter_text)
     own = [one for one in SITUATIONS if one.chapter == task.number and one.milestone not in wanted.failed]
+    own = [one for one in own if one.milestone in wanted.about or not wanted.about]
     basic = [one for one in reversed(SITUATIONS) if one.chapter < task.number and one.is_basic]
     with tempfile.TemporaryDirectory(prefix="kvlab-mutants-") as folder:
         runs = Runs(task, text, Path(folder).resolve())
         if task.number > LAST_ABOUT_THE_RING:
             new -= runs.lines_of_the_ring()
         search = _Search(runs, mutants_by_line(text, new), own, basic, Random(wanted.seed))
-        found = islice(search.chosen(), wanted.count)
+        found = islice(search.harmful() if wanted.about else search.chosen(), wanted.count)
         chosen = {one.asked: _question(task, runs, one, wanted.with_accounts) for one in found}
         if not chosen:
             return FileQuestions()
@@ -117,12 +118,23 @@ class _Search:
     def chosen(self) -> Iterator[_Chosen]:
         """Yield up to three. Without one of the wanted kind, the other kind will do."""
         for goes_wrong in self._shuffled([True, False, self._random.choice((True, False))]):
-            self._runs.limit = self._runs.count + RUNS_MAX
-            used = [one.mutant.line for one in self._asked]
-            lines = sorted(self._mutants, key=used.__contains__)
-            if found := next(chain(self._new(lines, goes_wrong), self._new(lines, not goes_wrong)), None):
-                self._asked.append(found.asked)
+            if found := self._next(goes_wrong, not goes_wrong):
                 yield found
+
+    def harmful(self) -> Iterator[_Chosen]:
+        """Yield only those whose change gives another answer."""
+        while found := self._next(True):
+            yield found
+
+    def _next(self, *kinds: bool) -> _Chosen | None:
+        """Find one more question, of the first of these kinds that has any. True: its change does harm."""
+        self._runs.limit = self._runs.count + RUNS_MAX
+        used = [one.mutant.line for one in self._asked]
+        lines = sorted(self._mutants, key=used.__contains__)
+        found = next(chain.from_iterable(self._new(lines, goes_wrong) for goes_wrong in kinds), None)
+        if found:
+            self._asked.append(found.asked)
+        return found
 
     def _new(self, lines: Sequence[int], goes_wrong: bool) -> Iterator[_Chosen]:
         """Yield those that share no mutant and no situation with an earlier question."""
