@@ -37,9 +37,14 @@ def text_of(diff: Path) -> str:
     header, *hunks = diff.read_text(encoding="utf-8").split("\n@@\n")
     base = diff.parent / header.splitlines()[-1].removeprefix("--- ")
     try:
-        return edited("\n" + base.read_text(encoding="utf-8"), map(_edit, hunks)).removeprefix("\n")
+        return patched(base.read_text(encoding="utf-8"), hunks)
     except ValueError as error:
         raise ValueError(f"{diff}: {error}") from None
+
+
+def patched(text: str, hunks: Iterable[str]) -> str:
+    """Apply these edits of a diff, each without its line @@."""
+    return edited("\n" + text, map(_edit, hunks)).removeprefix("\n")
 
 
 def _edit(hunk: str) -> tuple[str, str]:

@@ -25,7 +25,7 @@ OF = mydb(6)
 NAMES = [milestone.name for milestone in OF.milestones]
 RULES = [milestone.rule for milestone in OF.milestones]
 after = partial(solution_text, 6)
-SLIP = after(5).replace("count <= context", "count < context")
+SLIP = after(6).replace("count <= context", "count < context")
 
 
 def at(number):
@@ -61,20 +61,20 @@ def kvlab(line):
 
 @pytest.mark.long
 def test_new_milestone_shows_its_task_until_the_code_changes(check):
-    verdict = check(after(3), at(2))
+    verdict = check(after(4), at(3))
     top, *rows = screen(verdict)
-    assert top.endswith(f"[####{'.' * (len(NAMES) - 4)}] milestone 5 of {len(NAMES)} is next")
-    assert rows[:3] == [f"ok  {RULES[3]}", "", f"Next: {RULES[4]}"]
+    assert top.endswith(f"[#####{'.' * (len(NAMES) - 5)}] milestone 6 of {len(NAMES)} is next")
+    assert rows[:3] == [f"ok  {RULES[4]}", "", f"Next: {RULES[5]}"]
     assert all(words in " ".join(rows) for words in ("then eggs at n4", "`context`", "So far: A customer"))
     assert "The situation: Ann" in " ".join(rows)
-    assert verdict.progress.checkpoint == at(4)
-    assert screen(check(f"{after(3)}# a comment\n", at(4))) == [top, *rows]
+    assert verdict.progress.checkpoint == at(5)
+    assert screen(check(f"{after(4)}# a comment\n", at(5))) == [top, *rows]
 
-    verdict = check(SLIP, at(4))
+    verdict = check(SLIP, at(5))
     top, headline, rule, *rows = screen(verdict)
-    assert (top.endswith("fails"), headline[:10], rule) == (True, "A customer", f"Rule: {RULES[4]}")
+    assert (top.endswith("fails"), headline[:10], rule) == (True, "A customer", f"Rule: {RULES[5]}")
     assert any("count < context" in row for row in rows)
-    assert verdict.progress.checkpoint == at(4)
+    assert verdict.progress.checkpoint == at(5)
 
 
 @pytest.mark.long
@@ -105,10 +105,10 @@ def test_broken_earlier_promise_is_no_task(check):
 
 @pytest.mark.long
 def test_page_marks_the_lines_since_the_checkpoint_and_no_square_fails_before_it_is_begun(check):
-    text = after(2).replace("values())[0]", "values())[1]\n")
-    begun, new = (milestone_view(check(one, at(2)), one) for one in (text, after(2)))
+    text = after(3).replace("values())[0]", "values())[1]\n")
+    begun, new = (milestone_view(check(one, at(3)), one) for one in (text, after(3)))
     assert [text.splitlines()[line - 1][-3:] for line in begun["milestone"]["changed"]] == ["[1]"]
-    assert [view["checks"][2]["outcome"] for view in (begun, new)] == ["failed", "to do"]
+    assert [view["checks"][3]["outcome"] for view in (begun, new)] == ["failed", "to do"]
 
 
 def test_crash_ends_its_sentence_before_the_situation(check):
@@ -173,12 +173,12 @@ def test_cache_that_cannot_be_written_stops_nothing(mine):
 
 @pytest.mark.processes
 def test_json_lists_the_milestones_in_order_and_the_checks_as_before(mine):
-    mine.piece(OF).write_text(after(2))
+    mine.piece(OF).write_text(after(3))
     found = json.loads(kvlab("check mydb-6 --json"))
     listed = [(one["name"], one["check"]) for one in found["milestones"]]
     assert listed == [(one.name, one.check) for one in OF.milestones]
-    outcomes = [one["outcome"] for one in found["milestones"][:5]]
-    assert outcomes == ["passed", "passed", "failed", "not tried", "failed"]
+    outcomes = [one["outcome"] for one in found["milestones"][:6]]
+    assert outcomes == ["passed", "passed", "passed", "failed", "not tried", "failed"]
     checks = [(one["name"], one["rule"]) for one in found["checks"]]
     assert checks == [(one.name, one.rule) for one in OF.checks]
     assert "checkpoint" not in found
@@ -190,10 +190,10 @@ def test_damaged_or_newer_checkpoint_counts_as_none(stored):
 
 
 def test_tips_that_were_seen_of_a_check_stay_seen_in_its_milestones(mine):
-    first, of_another_check, _, _, fifth, *_ = OF.milestones
+    first, _, of_another_check, _, _, sixth, *_ = OF.milestones
     mine.note(OF.key, "hint", f"{first.check}=1")
     mine.note_hints(OF.key, 2, first)
-    assert [mine.hints_seen(OF.key, one) for one in (first, of_another_check, fifth)] == [2, 0, 1]
+    assert [mine.hints_seen(OF.key, one) for one in (first, of_another_check, sixth)] == [2, 0, 1]
 
 
 @pytest.mark.processes

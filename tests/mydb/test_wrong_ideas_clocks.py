@@ -8,7 +8,7 @@ import pytest
 
 from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.mydb.step import mydb
-from tests.mydb.stuck import first_failure, replaced
+from tests.mydb.stuck import first_failure, milestone_results, replaced
 
 pytestmark = pytest.mark.long
 
@@ -65,9 +65,9 @@ WITH_DOTS = {
     "NOTHING = {}": "NOTHING = ({}, [])",
     "clock = dict(context or {})": "count = self.disk['count', key] = self.disk.get(('count', key), 0) + 1",
     "[self.me] = clock.get(self.me, 0) + 1": " = joined(context or NOTHING, ({}, [(self.me, count)]))",
-    JOIN: our_join(13),
+    JOIN: our_join(16),
 }
-SMALL_AGAIN = WITH_DOTS | {JOIN: our_join(18)}
+SMALL_AGAIN = WITH_DOTS | {JOIN: our_join(21)}
 
 
 @pytest.mark.parametrize(
@@ -78,6 +78,13 @@ def test_tips_lead_from_plain_clocks_to_the_end_without_a_new_design(edits, mile
     assert first_failure(6, replaced(PAPER, edits), tmp_path) == milestone
 
 
+def test_timestamp_in_place_of_a_count_fails_at_the_clock_jump(tmp_path):
+    text = replaced(solution_text(6, 14), {'self.disk.get(("count", key), 0) + 1': "int(self.now())"})
+    failed = [one.milestone for one in milestone_results(6, text, tmp_path) if not one.passed]
+    assert failed[0] == "outlives_a_clock_jump"
+    assert "ignores_the_time" in failed  # which is older, and in the same check. So the grade is as it was
+
+
 @pytest.mark.parametrize(
     ("edits", "milestone"),
     [
@@ -86,7 +93,7 @@ def test_tips_lead_from_plain_clocks_to_the_end_without_a_new_design(edits, mile
         ({"sum(answers.values(), [])": "max(answers.values(), key=len)"}, "unites_two_copies"),
         ({"for node in answers:": "for node in []:"}, "repairs_both_copies"),
         ({"joined(a, b) == a": "joined(a, b) == a and a.keys() == b.keys()"}, "replaces_her_own_write"),
-        ({"], context": "], None"}, "replaces_what_was_read"),
+        ({"], context": "], None"}, "replaces_a_value_after_a_read"),
         ({"_, clock in versions": "_, clock in [*answers.values()][0]"}, "replaces_what_was_read"),
         ({"_, clock in versions": "_, clock in [*answers.values()][1]"}, "replaces_what_was_read"),
         ({"joined(context, clock)": "clock"}, "resolves_siblings"),
@@ -103,13 +110,13 @@ def test_wrong_idea_first_fails_at_the_milestone_about_it(edits, milestone, tmp_
 
 def test_context_that_drops_its_oldest_dots_brings_an_old_value_back(tmp_path):
     last_twelve = "[*dict.fromkeys(dots_a + dots_b)][-12:]"
-    text = replaced(solution_text(6, 13), {"sorted({*dots_a, *dots_b})": last_twelve})
+    text = replaced(solution_text(6, 16), {"sorted({*dots_a, *dots_b})": last_twelve})
     assert first_failure(6, text, tmp_path) == "forgets_no_old_write"
 
 
 def test_worked_examples_fit_our_file_with_plain_clocks(monkeypatch):
     names = {}
-    exec(solution_text(6, 12), names)
+    exec(solution_text(6, 14), names)
     monkeypatch.setitem(sys.modules, "mydb_6", SimpleNamespace(**names))
     given = runpy.run_path(str(mydb(6).path.with_name("test_mydb_6.py")))
     assert len(given["EXAMPLES"]) == 3

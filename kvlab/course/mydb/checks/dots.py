@@ -37,18 +37,28 @@ def keeps_both_writes_at_one_server(harness: Harness) -> None:
 
 
 @rule_forbids(v.WrongRead)
+def takes_turns_at_one_server(harness: Harness) -> None:
+    with harness.cluster() as run:
+        _take_turns(run, run.places()[0])
+
+
+def _take_turns(run: Run, via: str) -> None:
+    run.say(f"Ann and Ben take turns at {via}, and neither reads. Each replaces only their own cart.")
+    run.put("milk", via)
+    run.put("bread", via, by="ben")
+    run.expect_read(via, "milk", "bread")
+    run.put("butter", via, by="ben")
+    run.expect_read(via, "milk", "butter")
+    run.put("eggs", via)
+    run.expect_read(via, "eggs", "butter")
+
+
+@rule_forbids(v.WrongRead)
 def replaces_only_his_own_write(harness: Harness) -> None:
     for place in (0, -1):
         with harness.cluster() as run:
             via = run.places()[place]
-            run.say(f"Ann and Ben take turns at {via}, and neither reads. Each replaces only their own cart.")
-            run.put("milk", via)
-            run.put("bread", via, by="ben")
-            run.expect_read(via, "milk", "bread")
-            run.put("butter", via, by="ben")
-            run.expect_read(via, "milk", "butter")
-            run.put("eggs", via)
-            run.expect_read(via, "eggs", "butter")
+            _take_turns(run, via)
             run.say(f"Both write at {via} at the same moment.")
             run.put_at_once(via, via)
             run.wait(COPY_MS)

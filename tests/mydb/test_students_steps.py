@@ -1,0 +1,61 @@
+"""Chapter 6 comes in small steps, also for students whose files look nothing like ours.
+
+Each file in students/ has a student's chapter 5, and then their edits for each milestone at which they were
+stuck. A line `=== MILESTONE` begins those, in the format of tests/helpers/variants.py.
+"""
+
+from difflib import ndiff
+from pathlib import Path
+
+import pytest
+
+from kvlab.course.engine.run_checks import run_checks
+from kvlab.course.mydb.step import mydb
+from tests.helpers.variants import patched
+from tests.mydb.stuck import first_failure
+
+LINES_MAX = 15
+STUDENTS = Path(__file__).with_name("students")
+each_student = pytest.mark.parametrize("student", sorted(path.stem for path in STUDENTS.glob("*.txt")))
+
+
+def steps_of(student):
+    """Yield each milestone at which the student wrote code, with their file before and after."""
+    _, chapter_5, *steps = (STUDENTS / f"{student}.txt").read_text(encoding="utf-8").split("\n=== ")
+    before = chapter_5.partition("\n")[2] + "\n"
+    for step in steps:
+        milestone, *hunks = step.split("\n@@\n")
+        after = patched(before, hunks)
+        yield milestone, before, after
+        before = after
+
+
+def lines_written(before, after):
+    """Count the lines that are new or changed, without the empty ones."""
+    rows = ndiff(before.splitlines(), after.splitlines())
+    return len([row for row in rows if row.startswith("+ ") and row[2:].strip()])
+
+
+@each_student
+def test_student_writes_at_most_15_lines_for_a_milestone(student):
+    written = {milestone: lines_written(before, after) for milestone, before, after in steps_of(student)}
+    print(student, written)
+    assert max(written.values()) <= LINES_MAX
+
+
+@pytest.mark.long
+@each_student
+def test_each_edit_gets_the_student_to_a_later_milestone(student, tmp_path):
+    steps = list(steps_of(student))
+    names = [milestone for milestone, _, _ in steps]
+    assert [first_failure(6, before, tmp_path) for _, before, _ in steps] == names
+    assert names == [milestone.name for milestone in mydb(6).milestones if milestone.name in names]
+
+
+@pytest.mark.long
+@each_student
+def test_student_begins_with_a_right_chapter_5_and_ends_with_a_right_chapter_6(student, tmp_path):
+    (_, first, _), *_, (_, _, last) = steps_of(student)
+    for of, text in ((mydb(5), first), (mydb(6), last)):
+        (piece := tmp_path / of.piece).write_text(text, encoding="utf-8")
+        assert [check.name for check in run_checks(of, piece) if not check.passed] == []
