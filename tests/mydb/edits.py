@@ -109,6 +109,9 @@ NEW_ACTOR_AFTER_A_READ = {
     "dot = (self.me, count)": "dot = (f'{self.me}/{count}', 1) if 'R' in str(context) else (self.me, count)",
     "()), context": "()), joined(context, ({'R': 1}, []))",
 }
+ONLY_A_READ_SHORTENS = {
+    "joined(context or NOTHING, ({}, [dot]))": "(context or NOTHING)[0], [*(context or NOTHING)[1], dot]"
+}
 CACHES_READS = """
     async def get(self, key):
         try:
@@ -226,6 +229,7 @@ WRONG = {
         {"count == clock.get(node, 0) + 1": "False"},
         {'"count", key': '"count", 0'},
         NEW_ACTOR_AFTER_A_READ,
+        ONLY_A_READ_SHORTENS,
     ],
     (6, "keeps_earlier_promises"): [{"3, 2, 2": "3, 2, 1"}, {"answer != newest": "False"}],
     (7, "knows_the_living"): [

@@ -8,6 +8,7 @@ import pytest
 
 from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.mydb.step import mydb
+from tests.mydb.edits import ONLY_A_READ_SHORTENS
 from tests.mydb.stuck import first_failure, milestone_results, replaced
 
 pytestmark = pytest.mark.long
@@ -112,6 +113,11 @@ def test_context_that_drops_its_oldest_dots_brings_an_old_value_back(tmp_path):
     last_twelve = "[*dict.fromkeys(dots_a + dots_b)][-12:]"
     text = replaced(solution_text(6, 16), {"sorted({*dots_a, *dots_b})": last_twelve})
     assert first_failure(6, text, tmp_path) == "forgets_no_old_write"
+
+
+def test_context_that_only_a_read_shortens_fails_if_ann_never_reads(tmp_path):
+    text = replaced(solution_text(6), ONLY_A_READ_SHORTENS)
+    assert first_failure(6, text, tmp_path) == "keeps_two_carts_small"
 
 
 def test_worked_examples_fit_our_file_with_plain_clocks(monkeypatch):

@@ -197,5 +197,6 @@ def _largest_message(run: Run, writes: int, *, reads: bool) -> list[Message]:
     run.wait()
     via = run.places()[-1]
     with recording(run.world) as messages:
-        ops = run.try_get(via, by="ann").op, run.put("bread", via).op
+        reader = "ann" if reads else None  # a read would give Ann a new context, which may be smaller
+        ops = run.try_get(via, by=reader).op, run.put("bread", via).op
     return nlargest(1, (message for message in messages if message.op in ops), lambda one: len(one.payload))
