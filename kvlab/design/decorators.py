@@ -72,6 +72,6 @@ def wrong_with(named: object, nodes: Sequence[str], least: int) -> str:
             return f"there is no server {name!r}. The servers are {listed(nodes)}"
     if len(set(named)) < len(named):
         return "each server can keep a key only once"
-    if len(named) < least:
-        return f"each key needs at least {least} server{'s' if least > 1 else ''} here"
-    return ""
+    if least > 1 and len(named) < least:
+        return f"each key needs at least {least} servers here"
+    return "" if named else "then no server keeps that key"  # a task may ask for more than `least`

@@ -74,7 +74,7 @@ def test_old_copy_on_a_server_that_is_no_replica_counts(start):
 @pytest.mark.parametrize(
     ("answer", "said"),
     [
-        ("[]", "`owners` has returned [] for 'cart', but each key needs at least 1 server here"),
+        ("[]", "`owners` has returned [] for 'cart', but then no server keeps that key"),
         ("None", "but must return a list of servers"),
         ("'n2'", "but must return a list of servers"),
         ("['n9']", "there is no server 'n9'. The servers are n1, n2 and n3"),
