@@ -72,17 +72,35 @@ def test_last_tip_has_the_lines_of_its_milestone_and_no_others(step, number):
         assert {line for line in re.findall(r"(?m)^\+(.+)", tip) if not line.startswith("    # ")} == {*code}
     else:
         assert all(re.search(rf"\b{name}\b", tip) for name in milestone.lines)
-        code = ast.parse(tip.partition("```python")[2].removesuffix("```"))
+        code = ast.parse("\n".join(re.findall(r"(?s)```python(.*?)```", tip)))
         constants = [one for one in ast.walk(code) if isinstance(one, ast.Name) and one.id.isupper()]
         assert {one.id for one in constants} == {one.id for one in constants if type(one.ctx) is ast.Store}
+
+
+def functions_of(text):
+    nodes = ast.walk(ast.parse(text))
+    return {node.name: node for node in nodes if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)}
+
+
+@pytest.mark.long
+@each(PLACES)
+def test_last_tip_shows_each_function_whole_and_each_helper_of_this_step_that_it_calls(step, number):
+    tip = mydb(step).milestone_hints(mydb(step).milestones[number - 1].name)[-1].text
+    code = re.sub(r"(?m)^-.*", "", tip.partition("```")[2])
+    text, shown = solution_text(step, number), set(re.findall(r"def (\w+)", code))
+    ours = functions_of(text)
+    for name in shown:
+        assert all(line in code for line in ast.get_source_segment(text, ours[name]).splitlines())
+    new = ours.keys() - functions_of(solution_text(step - 1)).keys()
+    called = new.intersection(re.findall(r"(\w+)\(", code))
+    assert {name for name in called if not ours[name].decorator_list} <= shown
 
 
 @pytest.mark.long
 @each(PLACES)
 def test_words_assume_none_of_our_names(step, number):
     milestone = mydb(step).milestones[number - 1]
-    nodes = ast.walk(ast.parse(solution_text(step)))
-    ours = {node.name for node in nodes if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)}
+    ours = set(functions_of(solution_text(step)))
     named = re.findall(r"`(?:await )?(?:self\.)?(\w+)[`(]", " ".join([milestone.rule, *milestone.tips]))
     assert ours.intersection(named) <= {"__init__", "put", "get", "delete", "run"}
 

@@ -38,20 +38,33 @@ def test_some_task_states_each_limit():
     assert [name for name in vars(check_thresholds) if name.isupper() and f"${name}" not in letters] == []
 
 
-def test_diff_has_only_what_differs_and_enough_lines_to_find_it():
+def test_diff_has_only_the_parts_that_differ_and_each_of_them_whole():
     body = "class E:\n    def same(self): ...\n    def f(self):\n        a\n        b\n        c\n"
     diff = changes(f"A = 1\nB = 2\n{body}        old\n", f"A = 1\nC = 3\n{body}        new\n")
     assert diff.splitlines() == [
         *("-B = 2", "+C = 3", ""),
-        *("     def f(self):", "         ...", "         c", "-        old", "+        new"),
+        *("     def f(self):", "         a", "         b", "         c", "-        old", "+        new"),
     ]
 
 
 def test_last_tip_says_where_its_other_functions_come_from():
     words = mydb(8).milestone_hints("stays_honest_between_tries")[-1].text.partition("\n")[0]
-    assert words.endswith(
-        "`suppress` is from Python's `contextlib`. We wrote `walk` and `alive` in an earlier step."
-    )
+    assert words.endswith("`suppress` is from Python's `contextlib`. We wrote `alive` in an earlier step.")
+
+
+def test_last_tip_shows_a_changed_helper_with_its_own_helpers_and_with_its_callers():
+    tip = mydb(6).milestone_hints("replaces_what_was_read")[-1].text
+    diff, others = tip.split("```python")
+    assert "+        context = joined(context, seen)" in diff
+    assert "del kept[dot]" in diff
+    assert re.findall(r"def (\w+)", others) == ["has_seen", "joined", "ask", "keep"]
+    assert "EMPTY: tuple" in others
+
+
+def test_last_tip_leaves_out_what_an_earlier_chapters_helper_calls():
+    tip = mydb(8).milestone_hints("hears_a_real_replica")[-1].text
+    assert re.findall(r"def (\w+)", tip) == ["get", "merged", "ask"]
+    assert "We wrote `has_seen`, `joined`, `living`, `replicas` and `alive` in an earlier step." in tip
 
 
 @pytest.mark.long

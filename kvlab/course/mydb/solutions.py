@@ -9,7 +9,7 @@ from functools import cache
 from typing import NamedTuple
 
 from kvlab.course.exercise_interface import ExerciseHint
-from kvlab.course.mydb.excerpts import about_other_names, changes, definitions
+from kvlab.course.mydb import excerpts
 from kvlab.design.examples import growth_folder
 
 SOURCE = growth_folder() / "source.txt"
@@ -39,16 +39,22 @@ def reference_code_hint(step: int, milestone_index: int, functions: Sequence[str
 
     `step` is the number of the mydb step, and `milestone_index` counts its milestones from 0.
     The hint shows the functions named in `functions`. If that's empty, it shows the milestone's diff.
+    The helpers and constants around those lines follow, because the reader's file may have none like them.
     """
     before, after = solution_text(step, milestone_index), solution_text(step, milestone_index + 1)
     if functions:
+        names = excerpts.with_constants(after, functions)
         words = "Our file passes this milestone with lines that it already has."
-        language, code = "python", definitions(after, functions)
+        blocks = [f"```python\n{excerpts.definitions(after, names)}\n```"]
     else:
+        names = set(excerpts.changed_names(before, after))
         words = "For this milestone, we add the lines with `+`, and remove those with `-`."
-        language, code = "diff", changes(before, after)
-    sentences = [words, "Your names may differ.", *about_other_names(after, code)]
-    return ExerciseHint("Our lines", f"{' '.join(sentences)}\n\n```{language}\n{code}\n```")
+        blocks = [f"```diff\n{excerpts.changes(before, after)}\n```"]
+    shown = excerpts.with_surroundings(after, names, earlier=solution_text(step - 1))
+    if others := excerpts.definitions(after, shown - names):
+        blocks += ["They work together with these lines of our file:", f"```python\n{others}\n```"]
+    sentences = [words, "Your names may differ.", *excerpts.about_other_names(after, shown)]
+    return ExerciseHint("Our lines", "\n\n".join([" ".join(sentences), *blocks]))
 
 
 @cache
