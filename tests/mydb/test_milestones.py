@@ -106,6 +106,15 @@ def test_words_assume_none_of_our_names(step, number):
 
 
 @pytest.mark.parametrize("step", STEP_NUMBERS, ids="step{}.".format)
+def test_notes_have_no_call_that_a_student_could_paste(step):
+    """A finished call has several arguments, and either the student's own data in it, or is in our file."""
+    notes = " ".join(milestone.api for milestone in mydb(step).milestones)
+    calls = [code for code in re.findall(r"`([^`]+)`", notes) if re.search(r"\w\((?!self, ).*,", code)]
+    has_data = re.compile(r"\b(key|value|peers|need=\d)\b").search
+    assert [call for call in calls if has_data(call) or call in solution_text(step)] == []
+
+
+@pytest.mark.parametrize("step", STEP_NUMBERS, ids="step{}.".format)
 def test_each_check_has_milestones_and_only_the_last_one_may_be_optional(step):
     of = mydb(step)
     checks, names = [one.check for one in of.milestones], [one.name for one in of.milestones]
