@@ -30,6 +30,11 @@ MEMORY_MB = 512
 """The most memory of a piece. Gradescope gives 768 MB to everything together. With more, it would end us, and
 the student wouldn't see which line it was. All our solutions need less than 300."""
 
+SUMMARY_MAX = 1024 * 1024
+"""The most bytes in the summary of a step. GitHub drops a larger one."""
+LONG_LINE = 1000
+"""In a summary that is too large, a line keeps this many characters."""
+
 
 class Settings(msgspec.Struct, frozen=True):
     """What an autograder should do."""
@@ -64,6 +69,19 @@ def grade(folder: Path, settings: Settings, home: Path = Path()) -> Graded:
     return done
 
 
+def github_summary(points: str, text: str) -> str:
+    """Return a report as Markdown, which keeps what's in <pre> as it is. Shorten it if GitHub needs that."""
+    whole = f"## {points}\n\n<pre>\n{html.escape(text)}</pre>\n"
+    if len(whole.encode()) <= SUMMARY_MAX:
+        return whole
+    head = f"## {points}\n\nThis report is shortened. The log of this run has all of it.\n\n<pre>\n"
+    end = "</pre>\n"
+    lines = [line if len(line) <= LONG_LINE else f"{line[:LONG_LINE]} ..." for line in text.split("\n")]
+    body = html.escape("\n".join([*lines, ""])).encode()[: SUMMARY_MAX - len(head.encode()) - len(end)]
+    whole_lines = body[: body.rindex(b"\n") + 1]
+    return head + whole_lines.decode() + end
+
+
 def main(settings_file: str, folder: str, results: str) -> None:
     settings = msgspec.json.decode(Path(settings_file).read_bytes(), type=Settings)
     if (done := grade(Path(folder), settings, Path(settings_file).parent)).ungraded:
@@ -78,8 +96,7 @@ def main(settings_file: str, folder: str, results: str) -> None:
         return
     most = sum(verdict.points for verdict in verdicts)
     points = f"{sum(verdict.score for verdict in verdicts)} of {most} points"
-    # The summary of a run is in Markdown, which keeps what's in <pre> as it is.
-    Path(results).write_text(f"## {points}\n\n<pre>\n{html.escape(text)}</pre>\n", encoding="utf-8")
+    Path(results).write_text(github_summary(points, text), encoding="utf-8")
     print(f"::notice title=kvlab::{points}")  # GitHub shows this above the summary
     sys.exit(0 if all(verdict.passed for verdict in verdicts) else 1)
 

@@ -197,3 +197,21 @@ def test_workflow_of_somebody_else_is_not_replaced(tmp_path: Path) -> None:
 
 def test_autograders_have_the_python_of_the_site() -> None:
     assert "{}.{}".format(*batch.SITE_PYTHON) == pack.PYTHON
+
+
+@pytest.mark.parametrize(
+    "prints", [["é<" * 300_000] * 2, ["é<" * 100] * 5000], ids=["long lines", "many lines"]
+)
+def test_summary_stays_within_githubs_limit(prints):
+    summary = one_submission.github_summary("3 of 8 points", "\n".join(["first line", *prints]))
+    assert len(summary.encode()) <= 1024 * 1024
+    assert summary.startswith("## 3 of 8 points\n\nThis report is shortened.")
+    assert "<pre>\nfirst line\né&lt;" in summary
+    assert summary.endswith(("&lt;\n</pre>\n", "&lt; ...\n</pre>\n"))
+
+
+def test_summary_that_fits_is_whole():
+    line = "x" * 5000
+    assert (
+        one_submission.github_summary("8 of 8 points", line) == f"## 8 of 8 points\n\n<pre>\n{line}</pre>\n"
+    )
