@@ -113,6 +113,36 @@ def test_listing_has_what_the_questions_need_and_nothing_else():
     assert 3 in needed_lines(FILE, ran, new={3}, changed=[3])
 
 
+UNUSUAL = '''\
+from bisect import bisect as find
+import sys
+if sys.version_info > (3, 10):
+    LIMIT = 3
+else:
+    LIMIT = 4
+try:
+    SPARE = 1
+except Exception:
+    pass
+if __name__ == "__main__":
+    key = 1
+class Db(
+    Node,
+):
+    r"""A reason."""
+    async def put(self, key):
+        R"""Another
+        reason."""
+        ("and one in parentheses")
+        "a text"; self.store[key] = find(LIMIT)
+'''
+
+
+def test_listing_has_a_whole_class_head_and_a_constant_from_an_if_but_no_kind_of_docstring():
+    lines = needed_lines(UNUSUAL, ran={1, 2, 3, 4, 7, 8, 11, 13, 17, 21}, new={21}, changed=[21])
+    assert lines == (1, 3, 4, 5, 6, 13, 14, 15, 17, 21)
+
+
 def test_empty_row_stands_before_each_definition_but_the_first():
     rows = [row for _, row in numbered(FILE, (18, 19, 20, 21))]
     assert rows == [
