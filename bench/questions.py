@@ -25,7 +25,7 @@ def measure() -> Iterator[Figure]:
             began = _children_s()
             check_piece(of, file, CheckOptions(seed=seed, run_optional=False))
             graded = _children_s()
-            wanted = Wanted(seed=str(seed), with_accounts=True)
+            wanted = Wanted(seed=str(seed))
             counts.append(len(search_in_a_process(of, file.read_text(encoding="utf-8"), wanted).questions))
             grades.append(graded - began)
             sheets.append(_children_s() - graded)

@@ -12,7 +12,6 @@ from msgspec.structs import replace
 
 from kvlab.cli.terminal.output import say, styled
 from kvlab.course.exercise_interface import Exercise
-from kvlab.course.mydb.mutation.account import account_of
 from kvlab.course.mydb.mutation.fallback import usual_questions
 from kvlab.course.mydb.mutation.question import (
     COUNT,
@@ -28,7 +27,6 @@ from kvlab.course.runner.child_process import GraderProcess, check_piece, usable
 from kvlab.course.runner.job import Caching, CheckOptions
 from kvlab.course.runner.question_process import search_in_a_process
 from kvlab.course.workspace import Workspace
-from kvlab.debugger.source_file import saved_as
 from kvlab.errors import UserError
 from kvlab.text.cells import without_controls
 from kvlab.text.textfile import read_text
@@ -52,7 +50,7 @@ def predict_mine(of: Exercise, mine: Workspace, seed: int, choose: Choose) -> bo
             correct += guess == question.answer
             color = "green" if guess == question.answer else "red"
             click.echo(styled(wrapped(question.verdict(guess), "   "), fg=color))
-            _show_the_run(of, text, question)
+            _show_the_reason(question)
     say(f"\n{correct} of {COUNT} right. For other questions, add `--seed {seed + 1}`.")
     return correct == COUNT
 
@@ -82,6 +80,8 @@ def _questions(of: Exercise, text: str, wanted: Wanted) -> Generator[ChoiceQuest
             found = first.followed_by(later.result())
         finally:
             process.kill()
+    if found.questions and found.servers != first.servers:
+        say(f"\n{found.servers}")
     yield from found.questions[len(first.questions) :]
     if found.missing:
         say(f"\n{found.shortage} {found.error}".rstrip())
@@ -99,11 +99,7 @@ def _show(number: int, question: ChoiceQuestion) -> None:
         click.echo(wrapped(choice, f"   {place}  "))
 
 
-def _show_the_run(of: Exercise, text: str, question: ChoiceQuestion) -> None:
-    account = question.account
-    if isinstance(question, MutantQuestion):
-        click.echo("   The run:")
-        with saved_as(of.piece, question.mutant.applied_to(text)) as file:
-            account = *account_of(question.scenario, file), *account
-    for sentence in account:
-        click.echo(wrapped(without_controls(sentence), "     "))
+def _show_the_reason(question: ChoiceQuestion) -> None:
+    click.echo("   Why:")
+    for step in question.account:
+        click.echo(wrapped(without_controls(step), "   * "))

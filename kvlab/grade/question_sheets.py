@@ -116,7 +116,7 @@ def _search(one: Graded, of: Exercise, seed: str, saved: Path, limits: Limits) -
         return FileQuestions(problem="the checks couldn't run on it")
     failed = tuple(milestone.name for milestone in verdict.progress.milestones if not milestone.passed)
     earlier = text_of(one.submission.earlier.get(of.key, b""))
-    wanted = Wanted(seed=seed, earlier=earlier, failed=failed, with_accounts=True)
+    wanted = Wanted(seed=seed, earlier=earlier, failed=failed)
     path = saved / f"{fingerprint(data + msgspec.json.encode(wanted), of, limits)}.questions"
     with suppress(OSError, msgspec.MsgspecError):
         return msgspec.json.decode(path.read_bytes(), type=FileQuestions)

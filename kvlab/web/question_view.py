@@ -25,7 +25,7 @@ def _view(question: ChoiceQuestion, text: str, servers: str) -> dict[str, Any]:
         "choices": question.choices,
         "right": question.choices.index(question.answer),
         "verdicts": [question.verdict(choice) for choice in question.choices],
-        "account": " ".join(question.account),
+        "reason": question.account,
     }
     if not isinstance(question, MutantQuestion):
         return view | {"change": [], "story": ""}

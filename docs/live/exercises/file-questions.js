@@ -92,7 +92,8 @@ export class FileQuestions {
         `${this.guesses.filter(Boolean).length} of ${count} right.`,
       );
     queueMicrotask(() => verdict.focus({ preventScroll: true }));
-    return element("div", "", verdict, sentence("p", "", question.account), ways, room);
+    const reason = element("ul", "kv-reason", ...question.reason.map((step) => sentence("li", "", step)));
+    return element("div", "", verdict, reason, ways, room);
   }
 
   /** The run has its own lines, because the editor keeps the unchanged file. */

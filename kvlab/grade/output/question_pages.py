@@ -21,8 +21,11 @@ ONE_COLUMN_MAX = 60
 """The lines of code that fit on a page without two columns."""
 
 _ABOUT_THE_KEY = (
-    "Each answer comes from a run of the changed file. There, the cart is cart:42, and a wrong answer is "
-    "“the failure”. A server “stores” what is in its `self.store`, so a hint in another table isn't told."
+    "kvlab has run each story twice, with the change and without it. Below each answer, you see the first "
+    "thing that goes differently, and then the way to the answer. A good reason says the same in the "
+    "student's own words: what the changed line does in this story, and how that reaches the answer, or why "
+    "it doesn't. It needs no line numbers or exact values. The cart is cart:42, and T+56 is a timestamp from "
+    "56 ms into the story."
 )
 _ROOM_FOR_A_REASON = '<p class="lines">Why?</p>' + 2 * '<p class="lines"></p>'
 _STYLE = """<style>
@@ -40,7 +43,7 @@ section p { margin: 0.35em 0; } .question { margin: 0.9em 0; }
 .listing span + span { padding-left: calc(var(--indent) * var(--scale, 1) + 1ch); text-indent: -1ch;
   overflow-wrap: anywhere; }
 .listing .changed { font-weight: bold; } .listing .head { break-after: avoid; }
-.key { break-inside: avoid; }
+.key .question { break-inside: avoid; } .key ul { margin: 0.3em 0; } .key code { overflow-wrap: anywhere; }
 @media print { body { font-size: 10pt; line-height: 1.3; padding: 0; } h1 { display: none; }
   section h2 { margin: 0 0 0.4em; break-after: avoid; } .key { margin-bottom: 1.5em; }
   .sheet + .sheet, .code { break-before: page; }
@@ -135,9 +138,10 @@ def _key(sheet: Sheet) -> Iterator[str]:
         answer = f"<b>{_choice(one, one.answer)}.</b>"
         if isinstance(one, MutantQuestion):
             answer += f" {escape(one.comparison)}"
+        steps = "".join(f"<li>{sentence(without_controls(step))}</li>" for step in one.account)
         asked = sentence(" ".join([*one.story, one.question]))
         yield (
             f'<div class="question"><p><b>{number}.</b> {asked}</p>{_change(one)}<p>{answer}</p>'
-            f"<p>{sentence(without_controls(' '.join(one.account)))}</p></div>"
+            f"<ul>{steps}</ul></div>"
         )
     yield "</section>"

@@ -54,7 +54,8 @@ def test_command_asks_three_tells_each_run_and_leaves_the_file_alone(mine, asked
     assert done.exit_code == 0
     assert "type the number of a choice, 1 to 3" in said(done)
     assert asked.setting in said(done)
-    assert said(done).count("The run: Ann writes") == 3
+    for one in asked.questions:
+        assert f"Why: * {' * '.join(one.account)}" in said(done)
     assert f"Suppose it were: {asked.questions[2].mutant.new}" in said(done)
     assert said(done).endswith("3 of 3 right. For other questions, add `--seed 2`.")
     assert mine.piece(mydb(1)).read_text() == OURS
@@ -152,6 +153,7 @@ def test_page_gets_the_same_questions_and_the_usual_ones_only_in_the_end(tmp_pat
     (view,) = worker.ask("questions", "mydb-1", OURS, isFirst=True)["questions"]
     assert (view["text"], view["scenario"]) == (first.mutant.applied_to(OURS), first.scenario)
     assert view["verdicts"][view["right"]].startswith(f"Yes: {first.answer}.")
+    assert view["reason"] == [*first.account]
     assert worker.ask("questions", "mydb-1", OURS, earlier=OURS, isFirst=True)["questions"] == []
     filled = worker.ask("questions", "mydb-1", OURS, earlier=OURS)
     assert [one["change"] for one in filled["questions"]] == [[], [], []]
@@ -184,12 +186,12 @@ def test_class_gets_sheets_and_a_key_and_no_other_grade(tmp_path, monkeypatch):
     for name, sheet in sheets.items():
         assert sheet.count("Why?") == len(re.findall(r"<b>[A-D]: ", key[name])) == 3
         assert re.search("sheet [0-9A-F]{4}", sheet)[0] in key[name]
-        assert not re.search("<script|\x1b|Ann <b>|hears ok|Without the change, it", sheet)
+        assert not re.search("<script|\x1b|Ann <b>|first difference|Either way|Without the change, it", sheet)
     assert "has no carts at first" in unescape(sheets["Ben"])
     assert "has no carts at first" not in sheets["Cy"]
     assert "&lt;/div&gt;&lt;script&gt;" in sheets["Ben"]
     assert "Ben reads" not in sheets["Di"].replace("Ben reads the", "")  # it hasn't got that far
-    assert key["Ben"].count("Ann writes") >= 3
+    assert len(re.findall("<ul><li>(The first difference|Nothing that kvlab sees)", key["Ben"])) == 3
     assert key["Ben"].replace("Ben <small>", "") != key["Ann <b>"].replace("Ann &lt;b&gt; <small>", "")
 
     with monkeypatch.context() as patch:

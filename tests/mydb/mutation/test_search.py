@@ -2,9 +2,8 @@
 
 import pytest
 
-from kvlab.course.mydb.mutation import account, search
 from kvlab.course.mydb.mutation import runs as runs_module
-from kvlab.course.mydb.mutation.account import effects_of
+from kvlab.course.mydb.mutation import search
 from kvlab.course.mydb.mutation.fallback import usual_questions
 from kvlab.course.mydb.mutation.mutants import Mutant
 from kvlab.course.mydb.mutation.question import FileQuestions, Wanted
@@ -93,26 +92,25 @@ def test_write_during_a_handoff_is_lost_if_it_is_not_owed_again(tmp_path):
     assert runs.answer(mutant, NAMED["a_write_during_a_handoff"]) == "milk"
     never = mutant_of(text, "await self.hand_back(peer)", "pass")
     assert runs.answer(never, NAMED["a_write_during_a_handoff"]) is None  # the story would be false
-    assert runs.answer(never, NAMED["a_handoff"]) == "nothing"
+    assert runs.answer(never, NAMED["a_handoff"]) == "milk"
 
 
 @pytest.mark.long
 def test_three_questions_change_new_lines_and_their_runs_give_the_answers():
-    text, found = solution_text(5), about(5, with_accounts=True)
+    text, found = solution_text(5), about(5)
     assert {one.goes_wrong for one in found.questions} == {True, False}
     assert (
         len({one.story for one in found.questions}) == len({one.mutant.line for one in found.questions}) == 3
     )
     assert (found.shortage, found.servers) == (
         "",
-        "Without the change, the cart's replicas are n2, n4 and n5, in this order.",
+        "The cart's replicas are n2, n4 and n5, in this order.",
     )
     for one in found.questions:
         assert one.mutant.old not in solution_text(4)
         assert one.mutant.line in found.listing
-        assert "Ann writes 'milk'" in " ".join(one.account)
-        assert ("can go wrong in a story" in one.account[-1]) <= (not one.goes_wrong)
-        assert "Cleo" not in " ".join(one.account)
+        assert f"runs line {one.mutant.line}." in one.account[0]
+        assert one.account[-1].startswith("The story is about this rule") == one.goes_wrong
         result = result_of(5, one.mutant.applied_to(text), one.scenario)
         assert result is (Result.FAILS if one.goes_wrong else Result.PASSES)
 
@@ -207,7 +205,6 @@ def test_question_without_harm_prefers_a_story_that_can_end_both_ways(monkeypatc
         found for seed in "123" if not (found := about(5, seed=seed, count=1).questions[0]).goes_wrong
     )
     assert first.mutant.new == "if True:"
-    assert first.account[-1].startswith("The story is about this rule: A read repairs")
     assert first.story[-1] == "Ben reads the cart at n1."
     assert first.verdict(first.answer) == f"Yes: {first.answer}. Without the change, the answer is the same."
 
@@ -219,20 +216,48 @@ def test_same_code_in_other_words_is_no_question_and_no_mutant_is_asked_twice(mo
     assert [one.mutant.new for one in about(5).questions] == ["if False:"]
 
 
-def test_effects_name_the_nearest_lines():
-    assert not [*effects_of(Mutant(1, "", ""), "", before={12}, after=set())]
-    effects = effects_of(Mutant(3, "", ""), "a\n b\nc\nd\ne", before={1, 2, 3, 4}, after={0, 4, 5})
-    assert [*effects] == [
-        "With the change, line 2 never runs: `b`.",
-        "With the change, line 5 runs too: `e`.",
-    ]
+@pytest.mark.long
+def test_harmless_change_names_a_story_in_which_it_matters(monkeypatch):
+    only_these(monkeypatch, solution_text(7), ("len(servers) < need", "len(servers) <= need"))
+    asked = (one for seed in "123" for one in about(7, seed=seed, count=1).questions)
+    assert next(one for one in asked if not one.goes_wrong).account[-1] == (
+        "The same change does matter in another story: “n2 dies. 5 s pass. Ann writes milk at n4. What does "
+        "she hear?” There, it's “failed” with the change, and “ok” without it."
+    )
 
 
 @pytest.mark.long
-def test_bug_in_the_account_costs_only_the_account(monkeypatch):
-    monkeypatch.setattr(account, "story_of_replay", None)
-    (question,) = about(1, count=1, with_accounts=True).questions
-    assert question.account[0].startswith("The steps of this run are missing: kvlab's explanation has a bug")
+@pytest.mark.parametrize("seed", "123456")
+def test_change_is_not_called_harmless_if_it_does_damage_that_the_question_leaves_out(seed, monkeypatch):
+    only_these(
+        monkeypatch, solution_text(2), ("await self.each(self.peers, self.keep, key, self.disk[key])", "pass")
+    )
+    (question,) = about(2, seed=seed).questions
+    assert question.question != "What does she hear?"  # she hears ok, but n2 lacks her write
+
+
+@pytest.mark.long
+def test_replicas_are_named_plainly_unless_a_change_moves_them(monkeypatch):
+    only_these(monkeypatch, solution_text(4), ("need=N", "need=1"))
+    assert about(4).servers == "The cart's replicas are n2, n4 and n5, in this order."
+    only_these(monkeypatch, solution_text(4), ("[:N]", "[:4]"))
+    assert about(4).servers.startswith("In your unchanged file, the cart's replicas are n2, n4 and n5")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("chapter", "name", "change", "answer"),
+    [
+        (8, "after_all_handoffs", ("owed.remove(peer)", "pass"), "its three replicas, and others too"),
+        (8, "after_all_handoffs", ("if peer in owed:", "if False:"), "not all of its replicas"),
+        (8, "a_restart_of_the_stand_ins", ("for key in self.store:", "for key in []:"), "no cart"),
+        (9, "replicas_that_agree", ("theirs.get(child) == digest", "False"), "yes"),
+    ],
+)
+def test_question_asks_about_the_damage(chapter, name, change, answer, tmp_path):
+    runs = Runs(mydb(chapter), solution_text(chapter), tmp_path)
+    runs.limit = 10
+    assert runs.answer(mutant_of(runs.text, *change), NAMED[name]) == answer
 
 
 @pytest.mark.long

@@ -8,7 +8,7 @@ As in mutation testing, a changed file is a mutant. It is killed if a run shows 
     runs.py         what a file answers in a situation
     search.py       choose the questions
     listing.py      the code that you need for them
-    account.py      a run, told in a few sentences
+    reason/         why a change gives its answer
     question.py     the result, and its words
     fallback.py     the chapter's usual questions, if there are too few
 """

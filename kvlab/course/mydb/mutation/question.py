@@ -28,8 +28,6 @@ class Wanted(msgspec.Struct, frozen=True, kw_only=True):
     about: tuple[str, ...] = ()
     """If there are any, ask only about these milestones, and only about changes that do harm."""
     count: int = COUNT
-    with_accounts: bool = False
-    """Also tell the steps of each run. That can take seconds."""
 
 
 class ChoiceQuestion(msgspec.Struct, frozen=True, kw_only=True):
@@ -39,7 +37,7 @@ class ChoiceQuestion(msgspec.Struct, frozen=True, kw_only=True):
     answer: str
     """The choice that a run has given."""
     account: tuple[str, ...] = ()
-    """What happens in that run, and why."""
+    """The reason for that answer, in steps."""
 
     def verdict(self, guess: str) -> str:
         return f"Yes: {guess}." if guess == self.answer else f"You said: {guess}. But it's: {self.answer}."
@@ -50,7 +48,7 @@ class MutantQuestion(ChoiceQuestion, frozen=True, kw_only=True):
     usual: str
     """The answer of the unchanged file."""
     scenario: str
-    """It fails if the two answers differ."""
+    """It fails if the two answers differ, unless they are about traffic."""
 
     @property
     def goes_wrong(self) -> bool:

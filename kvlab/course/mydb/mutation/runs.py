@@ -50,10 +50,16 @@ class Trace(NamedTuple):
 
 class Played(NamedTuple):
     sentences: tuple[str, ...]
+    begins_ms: tuple[float, ...]
+    """When each sentence begins to happen."""
     ending: Ending
     scenario: str
-    """Its last line expects the usual answer."""
+    """Its last lines expect the usual answer, unless that is about traffic."""
     messages: int
+    heard: list[tuple[str, list[str]]]
+    """The answers to the customers."""
+    stored: dict[str, list[str]]
+    """What each running server has of the cart in the end."""
 
 
 class Runs:
@@ -143,19 +149,35 @@ class Runs:
         delays = [f"slow {servers[variation % len(servers)]} {SLOWER_MS}ms"] if variation else []
         with self._cluster(mutant, variation) as (run, config), recording(run.world) as messages:
             run.wait(IDLE_MS[variation])
-            story = Story(run, self._task.chapter, cart, servers, delays)
+            story = Story(run, self._task.chapter, cart, servers, delays, messages)
             ending = situation.steps(story)
+            stored = {node: sorted(run.stored(node, cart)) for node in run.running()}
         if METER.error is not None:  # the file has caught it
             raise METER.error
         if ending.answer not in ending.choices:
             return None
-        *lines, last = cluster_line(config, self.file_of(mutant)), *merge_waits(run.shop.lines)
-        usual = ending.condition(situation.usual)
-        is_the_read = usual.startswith("get ")  # a second one might find the cart repaired
-        scenario = "".join(
-            f"{line}\n" for line in (*lines, *([] if is_the_read else [last]), f"expect {usual}")
-        )
-        return Played(tuple(story.sentences), ending, scenario, len(messages))
+        lines = [cluster_line(config, self.file_of(mutant)), *merge_waits(run.shop.lines)]
+        usual = ending.conditions(situation.usual)
+        if usual and usual[0].startswith("get "):
+            lines.pop()  # the story's own read. A second one might find the cart repaired
+        scenario = "".join(f"{line}\n" for line in (*lines, *(f"expect {one}" for one in usual)))
+        told = tuple(story.sentences), tuple(story.begins_ms)
+        return Played(*told, ending, scenario, len(messages), story.heard, stored)
+
+    def does_other_harm(self, mutant: Mutant, situation: Situation) -> bool:
+        """Return whether it changes what any customer hears, or what any server stores in the end."""
+        one, other = self.played(mutant, situation), self.played(None, situation)
+        return one is None or other is None or (one.heard, one.stored) != (other.heard, other.stored)
+
+    def moves_the_cart(self, mutant: Mutant) -> bool:
+        """Return whether it names other replicas than the unchanged file."""
+        if not (replicas := self.servers_of(CART)[0]):
+            return False
+        try:
+            with self._cluster(mutant, 0) as (run, _):
+                return [*run.placement([CART])[0]] != replicas
+        except (CheckFailed, KvlabError):  # it names none, or its servers disagree
+            return True
 
     def servers_of(self, cart: str) -> tuple[list[str], list[str]]:
         """Return the replicas that the unchanged file names, and the other servers."""

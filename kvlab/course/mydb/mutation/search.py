@@ -18,10 +18,10 @@ from random import Random
 from typing import NamedTuple, TypeVar
 
 from kvlab.course.mydb.harness import CART
-from kvlab.course.mydb.mutation.account import account_of, effects_of
 from kvlab.course.mydb.mutation.listing import needed_lines
 from kvlab.course.mydb.mutation.mutants import Mutant, mutants_by_line, new_lines
 from kvlab.course.mydb.mutation.question import FileQuestions, MutantQuestion, Wanted
+from kvlab.course.mydb.mutation.reason.compare import reason_for
 from kvlab.course.mydb.mutation.runs import VARIATIONS, Runs
 from kvlab.course.mydb.mutation.situations import SITUATIONS, Situation
 from kvlab.course.mydb.mutation.story import about_servers, setting
@@ -44,8 +44,8 @@ class _Candidate(NamedTuple):
 
 class _Chosen(NamedTuple):
     asked: _Candidate
-    killed: _Candidate
-    """It shows what the line is for. If the question's mutant is killed, the two are the same."""
+    harmed: Situation | None = None
+    """If the change makes no difference in the question's story, one in which it does."""
 
 
 def questions_about(task: MydbStep, text: str, wanted: Wanted) -> FileQuestions:
@@ -60,24 +60,28 @@ def questions_about(task: MydbStep, text: str, wanted: Wanted) -> FileQuestions:
             new -= runs.lines_of_the_ring()
         search = _Search(runs, mutants_by_line(text, new), own, basic, Random(wanted.seed))
         found = islice(search.harmful() if wanted.about else search.chosen(), wanted.count)
-        chosen = {one.asked: _question(task, runs, one, wanted.with_accounts) for one in found}
+        chosen = {one.asked: _question(task, runs, one) for one in found}
         if not chosen:
             return FileQuestions()
         ran = {line for one in chosen for line in runs.lines_in(one.situation) | runs.trace_of(*one).lines}
         listing = needed_lines(text, ran, new, [one.mutant.line for one in chosen])
-        servers = about_servers(runs.servers_of(CART)[0])
+        servers = about_servers(
+            runs.servers_of(CART)[0], may_change=any(runs.moves_the_cart(one.mutant) for one in chosen)
+        )
         return FileQuestions(tuple(chosen.values()), servers, setting(task), listing)
 
 
-def _question(task: MydbStep, runs: Runs, chosen: _Chosen, with_account: bool) -> MutantQuestion:
+def _question(task: MydbStep, runs: Runs, chosen: _Chosen) -> MutantQuestion:
     mutant, situation = chosen.asked
     played = runs.played(mutant, situation)
     assert played is not None
-    account = account_of(played.scenario, runs.file_of(mutant)) if with_account else ()
-    effects = effects_of(mutant, runs.text, runs.lines_in(situation), runs.trace_of(mutant, situation).lines)
-    rule = task.milestone(chosen.killed.situation.milestone).rule
-    elsewhere = f"A change of line {mutant.line} can go wrong in a story"
-    about = "The story is" if chosen.killed.situation == situation else elsewhere
+    account = [*reason_for(runs, mutant, situation)]
+    if played.ending.answer != situation.usual:
+        account.append(f"The story is about this rule: {task.milestone(situation.milestone).rule}")
+    elif chosen.harmed and (harm := runs.played(mutant, chosen.harmed)):
+        story = " ".join([*harm.sentences, harm.ending.question])
+        answers = f"“{harm.ending.answer}” with the change, and “{chosen.harmed.usual}” without it"
+        account.append(f"The same change does matter in another story: “{story}” There, it's {answers}.")
     return MutantQuestion(
         mutant=mutant,
         story=played.sentences,
@@ -86,7 +90,7 @@ def _question(task: MydbStep, runs: Runs, chosen: _Chosen, with_account: bool) -
         answer=played.ending.answer,
         usual=situation.usual,
         scenario=played.scenario,
-        account=(*account, *effects, f"{about} about this rule: {rule}"),
+        account=tuple(account),
     )
 
 
@@ -141,24 +145,38 @@ class _Search:
         taken = {part for one in self._asked for part in one}
         for line in lines:
             free = [one for one in self._pairs(line) if taken.isdisjoint(one)]
+            free.sort(key=self._repeats_the_choices)
             if goes_wrong:
-                yield from (_Chosen(one, one) for one in free if self._is_killed(one))
+                yield from (_Chosen(one) for one in free if self._is_killed(one))
             elif any(map(self._is_usual, free)) and (killed := self._first_killed(line)):
                 free.sort(key=lambda one: one.situation != killed.situation)  # that story can end both ways
-                yield from (_Chosen(one, killed) for one in free if self._survives(one))
+                for one in filter(self._survives, free):
+                    harmed = self._first_killed(line, one.mutant)
+                    if self._is_usual(one):  # that search may have given the mutant up
+                        yield _Chosen(one, harmed and harmed.situation)
+
+    def _repeats_the_choices(self, one: _Candidate) -> bool:
+        """Return whether an earlier question has the same ones, such as milk or nothing."""
+        played = [self._runs.played(None, each.situation) for each in (one, *self._asked)]
+        own, *earlier = (each and each.ending.choices for each in played)
+        return own in earlier
 
     def _pairs(self, line: int) -> list[_Candidate]:
         return [_Candidate(*pair) for pair in product(self._mutants[line], self._situations[line])]
 
-    def _first_killed(self, line: int) -> _Candidate | None:
-        return next(filter(self._is_killed, self._pairs(line)), None)
+    def _first_killed(self, line: int, mutant: Mutant | None = None) -> _Candidate | None:
+        pairs = (one for one in self._pairs(line) if mutant in (None, one.mutant))
+        return next(filter(self._is_killed, pairs), None)
 
     def _is_usual(self, one: _Candidate) -> bool:
         return self._runs.answer(*one) == one.situation.usual
 
     def _survives(self, one: _Candidate) -> bool:
-        """It must still do something else than the file, or it may be the same code in other words."""
-        if not (self._is_usual(one) and self._is_fair(one)):
+        """Return whether the mutant does no harm in this story, also none that the question doesn't ask for.
+
+        It must still do something else than the file, or it may be the same code in other words.
+        """
+        if not self._is_usual(one) or self._runs.does_other_harm(*one) or not self._is_fair(one):
             return False
         return any(self._runs.differs(one.mutant, other) for other in self._situations[one.mutant.line])
 

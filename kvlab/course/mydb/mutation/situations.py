@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from kvlab.course.mydb.check_thresholds import AGREE_S, HANDOFF_S, NOTICE_S, REPAIR_S
 from kvlab.course.mydb.harness import CART
-from kvlab.course.mydb.mutation.story import ERROR, NO_CART, NOTHING, Ending, Story
+from kvlab.course.mydb.mutation.story import ERROR, NO_CART, NOTHING, ONLY_REPLICAS, Ending, Story
 
 Steps = Callable[[Story], Ending]
 
@@ -357,30 +357,35 @@ def a_slow_replica(s: Story) -> Ending:
     return s.ask_read(s.x)
 
 
-@situation(8, "hands_a_cart_back", "milk")
+@situation(8, "hands_a_cart_back", "bread")
 def a_handoff(s: Story) -> Ending:
-    _leave_hints(s)
+    s.write("milk", s.c)
+    _known_dead(s, s.a, s.b)
+    s.write("bread", s.c)
     s.restart(s.a)
     s.wait(HANDOFF_S)
     return s.ask_stored(s.a)
 
 
-@situation(8, "deletes_its_hint", NOTHING)
+@situation(8, "deletes_its_hint", ONLY_REPLICAS)
 def after_all_handoffs(s: Story) -> Ending:
     _leave_hints(s)
     s.require_copy(s.x)
     s.restart(s.a, s.b)
     s.wait(HANDOFF_S)
-    return s.ask_stored(s.x)
+    return s.ask_holders()
 
 
 @situation(8, "keeps_hints_through_a_restart", "milk")
 def a_restart_of_the_stand_ins(s: Story) -> Ending:
+    """Ann has heard ok, and the only replica with her write dies."""
     _leave_hints(s)
     s.restart(s.x, s.y)
-    s.restart(s.a)
+    s.kill(s.c)
+    s.restart(s.a, s.b)
     s.wait(HANDOFF_S)
-    return s.ask_stored(s.a)
+    s.kill(s.x, s.y)
+    return s.ask_read(s.a)
 
 
 @situation(8, "keeps_a_write_during_the_handoff", "bread")
@@ -441,3 +446,17 @@ def a_repair_after_a_restart(s: Story) -> Ending:
     s.heal()
     s.wait(REPAIR_S)
     return s.ask_stored(s.a)
+
+
+@situation(9, "repairs_only_replicas", ONLY_REPLICAS)
+def who_gets_a_repair(s: Story) -> Ending:
+    _miss_without_a_hint(s, s.a, "milk")
+    s.wait(REPAIR_S)
+    return s.ask_holders()
+
+
+@situation(9, "is_quiet_with_many_carts", "no")
+def replicas_that_agree(s: Story) -> Ending:
+    s.write("milk", s.a)
+    s.wait(AGREE_S)
+    return s.ask_traffic("milk", AGREE_S)

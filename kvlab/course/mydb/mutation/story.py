@@ -7,9 +7,11 @@ Invariant: a sentence says what is done to the servers, and never what they make
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from enum import Enum, auto
 from itertools import combinations
 from typing import NamedTuple
 
+from kvlab.course.engine.traffic import Message
 from kvlab.course.mydb.check_thresholds import SLOW_MS, SLOWEST_MS
 from kvlab.course.mydb.harness import HOPS_MS, Run
 from kvlab.course.mydb.step import MydbStep
@@ -23,6 +25,17 @@ STEP_MS = 50
 """The time after a request, for its last messages to arrive."""
 
 NOTHING, NO_CART, ERROR = "nothing", "no cart", "an error"
+ONLY_REPLICAS, OTHERS_TOO = "only its three replicas", "its three replicas, and others too"
+NOT_ALL_REPLICAS = "not all of its replicas"
+
+
+class Topic(Enum):
+    """What a question asks about."""
+
+    STORE = auto()
+    REQUEST = auto()
+    BELIEF = auto()
+    TRAFFIC = auto()
 
 
 class Ending(NamedTuple):
@@ -32,8 +45,11 @@ class Ending(NamedTuple):
     choices: tuple[str, ...]
     """They depend only on the story, so they give nothing away."""
     answer: str
-    condition: Callable[[str], str]
-    """Says an answer in the words of a scenario."""
+    conditions: Callable[[str], list[str]]
+    """Says the usual answer in the words of a scenario. A scenario has none for traffic."""
+    topic: Topic
+    subjects: tuple[str, ...] = ()
+    """The nodes whose stores it asks about, the peer of a belief, or the value in the traffic."""
 
 
 class Impossible(Exception):
@@ -53,28 +69,44 @@ def setting(task: MydbStep) -> str:
     )
 
 
-def about_servers(replicas: Sequence[str]) -> str:
+def about_servers(replicas: Sequence[str], *, may_change: bool) -> str:
+    """Name the cart's replicas. `may_change`: the change of some question chooses others."""
     if not replicas:
         return ""
     role = f"replicas are {listed(replicas)}, in this order" if replicas[1:] else f"owner is {replicas[0]}"
-    return f"Without the change, the cart's {role}."
+    return f"In your unchanged file, the cart's {role}." if may_change else f"The cart's {role}."
 
 
 class Story:
     """a, b and c are the cart's replicas, and x and y the other servers."""
 
     def __init__(
-        self, run: Run, chapter: int, cart: str, servers: Sequence[str], delays: Sequence[str]
+        self,
+        run: Run,
+        chapter: int,
+        cart: str,
+        servers: Sequence[str],
+        delays: Sequence[str],
+        messages: Sequence[Message],
     ) -> None:
-        """`delays` are lines of a scenario that the story doesn't mention. They last throughout."""
+        """`delays` are lines of a scenario that the story doesn't mention. They last throughout.
+
+        `messages` grows by each one that arrives.
+        """
+        self._messages = messages
         self._run, self._chapter, self._cart, self._delays = run, chapter, cart, delays
         run.do(*delays)
         self.a, self.b, self.c, self.x, self.y = (*servers, *[""] * (5 - len(servers)))
         self.sentences: list[str] = []
+        self.begins_ms: list[float] = []
+        """When each sentence begins to happen."""
+        self.heard: list[tuple[str, list[str]]] = []
+        """The outcome and the values of each answer to a customer."""
         self._written: list[str] = []
 
     def _say(self, sentence: str, *lines: str) -> None:
         self.sentences.append(sentence)
+        self.begins_ms.append(self._run.world.at_ms())
         self._run.do(*lines)
 
     # -- time and faults -------------------------------------------------------------------------
@@ -116,11 +148,14 @@ class Story:
         self._say(f"{by} writes {value} {f'into {cart}' if cart else f'at {via}'}.")
         if not cart or cart == self._cart:
             self._written.append(value)
-        return str(self._run.try_put(value, via, cart or self._cart, by.lower()).outcome)
+        outcome = str(self._run.try_put(value, via, cart or self._cart, by.lower()).outcome)
+        self.heard.append((outcome, []))
+        return outcome
 
     def read(self, via: str, by: str = "Ben", cart: str = "") -> None:
         self._say(f"{by} reads {cart or f'the cart at {via}'}.")
-        self._run.try_get(via, cart or self._cart, by.lower())
+        result = self._run.try_get(via, cart or self._cart, by.lower())
+        self.heard.append((str(result.outcome), sorted(texts(result.values))))
         self._run.wait(STEP_MS)
 
     def miss(self, node: str, value: str, via: str, by: str = "Ann") -> None:
@@ -143,33 +178,57 @@ class Story:
         self._say("What was held up arrives.", "release late", f"wait {STEP_MS}ms")
 
     def deliver_during_a_handoff(self, stand_in: str, replica: str) -> None:
-        self._run.do(f"slow {stand_in} {replica} {SLOWEST_MS}ms")
+        self._say(
+            f"{stand_in} hands the cart back to {replica}.", f"slow {stand_in} {replica} {SLOWEST_MS}ms"
+        )
         if not self._run.until(lambda: bool(self._run.stored(replica, self._cart)), 10_000, HOPS_MS):
             raise Impossible
-        self._say(f"{stand_in} hands the cart back to {replica}.")
         self._say(f"Before {stand_in} has the answer, what was held up reaches {stand_in}.", "release late")
 
     # -- the question ----------------------------------------------------------------------------
 
     def ask_write(self, value: str, via: str) -> Ending:
-        answer = self._write(value, via)
-        return Ending("What does she hear?", ("ok", "failed", "unknown"), answer, "result = {}".format)
+        answer, choices = self._write(value, via), ("ok", "failed", "unknown")
+        return Ending("What does she hear?", choices, answer, lambda one: [f"result = {one}"], Topic.REQUEST)
 
     def ask_read(self, via: str, cart: str = "") -> Ending:
-        def condition(answer: str) -> str:
-            return "result != ok" if answer == ERROR else f"get {self._cart} via {via} = {_typed(answer)}"
+        def conditions(answer: str) -> list[str]:
+            return ["result != ok" if answer == ERROR else f"get {self._cart} via {via} = {_typed(answer)}"]
 
         self._say(f"A customer reads {cart or f'the cart at {via}'}.")
         result = self._run.try_get(via, self._cart)
         answer = (_cart(texts(result.values)) or NO_CART) if result.outcome is Outcome.OK else ERROR
-        return Ending("What does that customer get?", (*self._carts(), NO_CART, ERROR), answer, condition)
+        choices = *self._carts(), NO_CART, ERROR
+        return Ending("What does that customer get?", choices, answer, conditions, Topic.REQUEST)
 
     def ask_stored(self, node: str) -> Ending:
         return Ending(
             f"What does {node} have in its `store` now?",
             (*self._carts(), NOTHING),
             _cart(self._run.stored(node, self._cart)) or NOTHING,
-            lambda answer: f"{self._cart} at {node} = {_typed(answer)}",
+            lambda answer: [f"{self._cart} at {node} = {_typed(answer)}"],
+            Topic.STORE,
+            (node,),
+        )
+
+    def ask_holders(self) -> Ending:
+        """Ask which servers have the cart. All must be up, and usually only the replicas have it."""
+        replicas, others = (self.a, self.b, self.c), (self.x, self.y)
+        if not all(self._run.stored(node, self._cart) for node in replicas):
+            answer = NOT_ALL_REPLICAS
+        else:
+            answer = (
+                OTHERS_TOO if any(self._run.stored(node, self._cart) for node in others) else ONLY_REPLICAS
+            )
+        conditions = [f"{self._cart} at {node} != missing" for node in replicas]
+        conditions += [f"{self._cart} at {node} = missing" for node in others]
+        return Ending(
+            "Which servers have the cart in their `store` now?",
+            (ONLY_REPLICAS, OTHERS_TOO, NOT_ALL_REPLICAS),
+            answer,
+            lambda _: conditions,
+            Topic.STORE,
+            (*replicas, *others),
         )
 
     def ask_belief(self, node: str, peer: str) -> Ending:
@@ -178,7 +237,19 @@ class Story:
             f"What does the `@kvlab.alive` method of {node} say about {peer} now?",
             ("alive", "dead"),
             "alive" if world.run(world.belief(node, peer)) == "alive" else "dead",
-            lambda answer: f"{node} sees {peer} = {answer.replace('dead', 'failed')}",
+            lambda answer: [f"{node} sees {peer} = {answer.replace('dead', 'failed')}"],
+            Topic.BELIEF,
+            (peer,),
+        )
+
+    def ask_traffic(self, value: str, seconds: int) -> Ending:
+        """Wait, and ask whether a message has carried this value meanwhile."""
+        earlier = len(self._messages)
+        self._say(f"Another {seconds} s pass.", f"wait {seconds}s")
+        travels = any(value.encode() in message.payload for message in self._messages[earlier:])
+        question = f"In these last {seconds} s, does {value} travel from one server to another?"
+        return Ending(
+            question, ("yes", "no"), "yes" if travels else "no", lambda _: [], Topic.TRAFFIC, (value,)
         )
 
     def _carts(self) -> list[str]:

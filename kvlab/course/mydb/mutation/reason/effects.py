@@ -1,0 +1,300 @@
+"""Compare what one line did in the two runs, and put the difference into words.
+
+Each pair has the changed file's side first.
+"""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Iterator, Sequence
+from itertools import zip_longest
+from typing import Any, NamedTuple
+
+from kvlab.course.mydb.harness import CART
+from kvlab.course.mydb.mutation.reason.recorded_story import RecordedStory, with_callees
+from kvlab.errors import listed
+from kvlab.explain.analysis.expression_values import operands
+from kvlab.explain.recording.source_index import StatementKind
+from kvlab.explain.recording.steps import CLOCK, LABEL, Call, CallEnd, CallMessage, Execution, StepKind
+from kvlab.explain.recording.value_snapshots import MISSING, Field, changed_part
+from kvlab.explain.text.times import spoken
+from kvlab.explain.text.words import call_text, fits, full_text, name_of, short
+
+ROOM = 70
+"""About how many characters a value gets."""
+CALL_ROOM = 40
+OPERANDS_MAX, EFFECTS_MAX = 3, 2
+
+Pair = tuple[str, str]
+
+
+class Line(NamedTuple):
+    """One execution of a line, and the run that it belongs to."""
+
+    run: RecordedStory
+    execution: Execution
+
+    @property
+    def is_the_last(self) -> bool:
+        """Whether its function has returned with it."""
+        call = self.execution.call
+        return call.end is CallEnd.RETURNED and self.execution is call.executions[-1]
+
+    @property
+    def following(self) -> Execution | None:
+        """The next execution of its call."""
+        return next(iter(self.execution.call.executions[self.execution.place + 1 :]), None)
+
+    @property
+    def sent(self) -> list[CallMessage]:
+        return [message for one in with_callees(self.execution) for message in one.sent]
+
+
+def both(changed: str, usual: str) -> str:
+    """Say what happens in each run. If that's the same, say it once."""
+    if changed == usual:
+        return f"Either way, {changed}."
+    return f"With the change, {changed}. Without it, {usual}."
+
+
+def capitalized(words: str) -> str:
+    return words[:1].upper() + words[1:]
+
+
+def as_code(value: Any, room: int = ROOM) -> str:
+    return f"`{short(value, room, frozenset([CART]))}`"
+
+
+def as_two_codes(one: Any, other: Any) -> Pair:
+    """Write two values, with more room if their difference would get lost otherwise."""
+    room = ROOM if as_code(one) != as_code(other) or not differ(one, other) else 4 * ROOM
+    return as_code(one, room), as_code(other, room)
+
+
+def differ(one: Any, other: Any) -> bool:
+    """Compare by text, because each run has its own classes and functions."""
+    return full_text(one) != full_text(other)
+
+
+def effects(changed: Line, usual: Line) -> list[Pair]:
+    """Return what these did differently, the most telling first. Both must have begun in the same state."""
+    if turn := condition(changed, usual):
+        return [(turn[0] + _first_of_the_body(changed), turn[1] + _first_of_the_body(usual))]
+    calls = messages(changed, usual) or _answers(changed, usual)
+    found = [calls, _error(changed, usual), *_variables(changed, usual), _result(changed, usual)]
+    if told := [*filter(None, found)]:
+        return told[:EFFECTS_MAX]
+    for describe in (_spawned, _wait):
+        if describe(changed) != describe(usual):
+            return [(describe(changed), describe(usual))]
+    lines = {line.following and line.following.statement.line for line in (changed, usual)}
+    return [(_next_line(changed), _next_line(usual))] if len(lines) > 1 else []
+
+
+def condition(changed: Line, usual: Line) -> Pair | None:
+    """Return None unless this header has gone different ways."""
+    if {changed.execution.enters, usual.execution.enters} != {True, False}:
+        return None
+    return _outcomes(changed, usual)
+
+
+def _outcomes(changed: Line, usual: Line) -> Pair:
+    if operand_words(changed.execution) == operand_words(usual.execution):
+        return outcome(changed), _bare_outcome(usual)
+    return outcome(changed), outcome(usual)
+
+
+def common_effect(line: Line) -> str:
+    """Say what a line has done, if its twin in the other run has done the same."""
+    execution = line.execution
+    if said := outcome(line):
+        return said
+    if execution.end_index is None:
+        return _wait(line)
+    if error := error_name(execution):
+        return f"the line raises `{error}`"
+    if line.sent:
+        return f"{execution.node} {call_words(line.run, line.sent[:1])}"
+    before: dict[str, Any] = {}
+    for name, value in _assigned(execution, before).items():
+        was = "" if before.get(name, MISSING) is MISSING else f", and it was {as_code(before[name])} before"
+        return _has(name, value, as_code(value), is_assigned=True) + was
+    return "the line changes no variable, and sends nothing"
+
+
+def _first_of_the_body(line: Line) -> str:
+    following = line.following
+    is_in_it = following is not None and line.execution.enters
+    return f", so {line.execution.node} runs {line.run.cite(following)}" if following and is_in_it else ""
+
+
+def outcome(line: Line) -> str:
+    """Say how a header or a `return` has ended, and with which values. Return "" for any other line."""
+    said, values = _bare_outcome(line), operand_words(line.execution)
+    return f"{said} ({', '.join(values)})" if said and values else said
+
+
+def _bare_outcome(line: Line) -> str:
+    execution, kind = line.execution, line.execution.statement.kind
+    if kind is StatementKind.RETURN and line.is_the_last:
+        return f"{_called(execution.call)} returns {as_code(execution.call.result)}"
+    if execution.enters is None:
+        return ""
+    if kind is StatementKind.FOR and execution.is_later_turn:
+        return "the loop has another turn" if execution.enters else "the loop ends"
+    if kind is StatementKind.FOR:
+        return "the loop begins" if execution.enters else "the loop has no turn"
+    if kind is StatementKind.HANDLER:
+        return "it catches the error" if execution.enters else "it doesn't catch the error"
+    return f"the condition is {'true' if execution.enters else 'false'}"
+
+
+def _called(call: Call) -> str:
+    """Write a call with its arguments, if they are short."""
+    text = call_text(call, full_text)
+    return f"`{text if call.has_its_start and len(text) <= CALL_ROOM else call.function.name}`"
+
+
+def operand_words(execution: Execution) -> list[str]:
+    """Name a few of the values that a line has looked at."""
+    if execution.is_later_turn:  # its list was made in the first turn
+        return []
+    is_a_condition = execution.statement.kind is StatementKind.CONDITION
+    whole = [part.value if isinstance(part, ast.Return) else part for part in execution.statement.parts]
+    in_the_call = execution.call.arguments if "(" in _called(execution.call) else {}
+    known = ["self.me", *(in_the_call if execution.statement.kind is StatementKind.RETURN else ())]
+    told = []
+    for name, value in operands(execution).items():
+        is_the_result = any(part is not None and ast.unparse(part) == name for part in whole)
+        says_nothing = is_the_result and (type(value) is bool or not is_a_condition)
+        if not says_nothing and name not in known and differ(value, CART) and fits(value, 2 * ROOM):
+            told.append(f"`{name}` is {as_code(value, 2 * ROOM)}")
+    return told[:OPERANDS_MAX]
+
+
+def call_words(run: RecordedStory, calls: Sequence[CallMessage]) -> str:
+    """Say where these calls of one method go."""
+    receivers = sorted({node for call in calls for node in run.receivers(call)})
+    return f"calls `{calls[0].method}` on {listed(receivers or ['no server'])}"
+
+
+def messages(changed: Line, usual: Line) -> Pair | None:
+    """Return the first call that differs: in its method, in its receivers, or in an argument."""
+    for count, (one, other) in enumerate(zip_longest(changed.sent, usual.sent)):
+        nothing = "sends nothing more in this line" if count else "sends nothing in this line"
+        first, second = (
+            f"{line.execution.node} {call_words(line.run, [call]) if call else nothing}"
+            for line, call in ((changed, one), (usual, other))
+        )
+        if first != second:
+            before = f"after {count} equal call{'s' if count > 1 else ''}, " if count else ""
+            return before + first, second
+        for arguments in zip(one.data, other.data, strict=False):
+            if differ(*arguments):
+                codes = as_two_codes(*arguments)
+                return f"{first} with {codes[0]}", f"that argument is {codes[1]}"
+    return None
+
+
+def _answers(changed: Line, usual: Line) -> Pair | None:
+    heard = [
+        sorted({answer.step.node for one in with_callees(line.execution) for answer in one.heard})
+        for line in (changed, usual)
+    ]
+    if heard[0] == heard[1] or None in (changed.execution.end_index, usual.execution.end_index):
+        return None
+    first, second = (
+        f"{changed.execution.node} stops waiting when it has heard from {listed(nodes or ['no server'])}"
+        for nodes in heard
+    )
+    return first, second
+
+
+def error_name(execution: Execution) -> str:
+    """Return "" if it has raised none."""
+    return "" if execution.raised is MISSING else getattr(execution.raised, "kind", "Exception")
+
+
+def _error(changed: Line, usual: Line) -> Pair | None:
+    names = error_name(changed.execution), error_name(usual.execution)
+    first, second = (f"the line raises `{name}`" if name else "the line raises no error" for name in names)
+    return (first, second) if first != second else None
+
+
+def _result(changed: Line, usual: Line) -> Pair | None:
+    one, other = changed.execution.call, usual.execution.call
+    if not (changed.is_the_last and usual.is_the_last and differ(one.result, other.result)):
+        return None
+    if outcome(changed) and _bare_outcome(changed) != _bare_outcome(usual):
+        return _outcomes(changed, usual)
+    first, second = as_two_codes(one.result, other.result)
+    return f"{_called(one)} returns {first}", f"it returns {second}"
+
+
+def _variables(changed: Line, usual: Line) -> Iterator[Pair]:
+    """Yield each variable that ends up differently. Of a dict, name the one entry that differs."""
+    before: dict[str, Any] = {}
+    ones, others = _assigned(changed.execution, before), _assigned(usual.execution, before)
+    told = set()  # a local variable and an attribute may be the same object
+    for name in ones | others:
+        if name not in before and not (name in ones and name in others):
+            continue  # the record doesn't say what the other run has there
+        one, other = ones.get(name, before.get(name)), others.get(name, before.get(name))
+        if not differ(one, other):
+            continue
+        path, one, other = changed_part(one, other)
+        entry = name + "".join(
+            f".{part.name}" if type(part) is Field else f"[{short(part)}]" for part in path
+        )
+        first, second = as_two_codes(one, other)
+        if (first, second) not in told:
+            told.add((first, second))
+            yield _has(entry, one, first, name in ones), _has(entry, other, second, name in others)
+
+
+def _has(name: str, value: Any, text: str, is_assigned: bool) -> str:
+    if value is MISSING:
+        return f"there is no `{name}` afterward"
+    return f"`{name}` ends up as {text}" if is_assigned else f"`{name}` stays {text}"
+
+
+def _assigned(execution: Execution, before: dict[str, Any]) -> dict[str, Any]:
+    """Return the new value of each variable that a line has changed, and note its old one in `before`.
+
+    Of a local variable that the line only assigns, we don't know the old value.
+    """
+    after = {}
+    for name, value in execution.assigned.items():
+        if name in execution.used:
+            before[name] = execution.used[name].copy.value
+        after[name] = value
+    for change in (change for one in with_callees(execution) for change in one.changes):
+        if change.variable not in (CLOCK, LABEL):
+            before.setdefault(name_of(change.variable), change.old)
+            after[name_of(change.variable)] = change.new
+    after.pop("_", None)
+    return after
+
+
+def _spawned(line: Line) -> str:
+    begun = (step for step in line.run.record.steps[line.execution.step.index :] if step.earlier is None)
+    for step in begun:
+        if step.kind is StepKind.BACKGROUND and step.cause and step.cause.by is line.execution:
+            return f"{step.node} starts `{step.method}` in the background"
+        if step.ms > line.execution.step.ms:
+            break
+    return "the line starts nothing in the background"
+
+
+def _wait(line: Line) -> str:
+    execution = line.execution
+    if execution.end_step is None:
+        return f"this wait of {execution.node} doesn't end within the story"
+    waited_ms = execution.end_step.ms - execution.step.ms
+    return f"{execution.node} goes on {f'after {spoken(waited_ms)}' if waited_ms else 'at once'}"
+
+
+def _next_line(line: Line) -> str:
+    if line.following is None:
+        return f"`{line.execution.call.function.name}` gets no further"
+    return f"{line.execution.node} goes on in {line.run.cite(line.following)}"

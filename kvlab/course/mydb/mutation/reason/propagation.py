@@ -1,0 +1,145 @@
+"""Find the last place where the two runs part before the answer.
+
+We begin at the line that has made the answer in one run, and go back through the conditions, calls and
+messages that have led to it. The first of them that the other run has reached too, but with another
+outcome, is that place.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from kvlab.course.mydb.mutation.reason.effects import (
+    Line,
+    Pair,
+    both,
+    capitalized,
+    condition,
+    differ,
+    messages,
+    operand_words,
+)
+from kvlab.course.mydb.mutation.reason.recorded_story import RecordedStory
+from kvlab.explain.analysis.expression_values import operands
+from kvlab.explain.recording.steps import Execution
+
+
+class Comparison(NamedTuple):
+    changed: RecordedStory
+    usual: RecordedStory
+    first: Execution | None
+    """The first difference, in the changed file's run. It has been told already."""
+
+    def other(self, run: RecordedStory) -> RecordedStory:
+        return self.usual if run is self.changed else self.changed
+
+
+def last_fork(runs: Comparison, answer: Line) -> str:
+    """Say where the other run takes another way than the one to `answer`. Return "" if that's no news."""
+    run, other = answer.run, runs.other(answer.run)
+    missed = None  # the last link that the other run hasn't reached
+    for link in _way_to(_source_in_one_run(runs, answer) or answer.execution):
+        twins = _twins(Line(run, link), other)
+        if not twins:
+            missed = link
+            continue
+        guarded = Line(run, missed) if missed and missed.call is link.call else None
+        if guarded is not None and any(twin.enters == link.enters for twin in twins):
+            break  # then something else than this header has stopped the other run
+        lines = Line(run, link), Line(other, max(twins, key=lambda twin: _likeness(link, twin)))
+        changed, usual = lines if run is runs.changed else lines[::-1]
+        if guarded is not None:
+            return _at_a_header(runs, changed, usual, guarded)
+        pair = messages(changed, usual) if link.sent else _other_variable(changed, usual)
+        if pair is not None:
+            return "" if changed.execution is runs.first else f"{_where(changed)} {both(*pair)}"
+        missed = None
+    return _only_in_one_run(runs, Line(run, missed), is_dated=True) if missed else ""
+
+
+def _at_a_header(runs: Comparison, changed: Line, usual: Line, guarded: Line) -> str:
+    pair = condition(changed, usual)
+    if pair is None or runs.first in _twins(changed, runs.changed):
+        header = changed if guarded.run is changed.run else usual
+        is_told = pair is not None and header.execution.enters and header.following is guarded.execution
+        return "" if is_told else _only_in_one_run(runs, guarded, is_dated=True)
+    return f"{_where(changed)} {both(*pair)} {_only_in_one_run(runs, guarded, is_dated=False)}"
+
+
+def _other_variable(changed: Line, usual: Line) -> Pair | None:
+    """If a line changes other variables in each run, as when it evicts another cart, say what it has seen."""
+    ones, others = ({change.variable for change in line.execution.changes} for line in (changed, usual))
+    seen = operand_words(changed.execution), operand_words(usual.execution)
+    if ones == others or not all(seen) or seen[0] == seen[1]:
+        return None
+    return ", and ".join(seen[0]), ", and ".join(seen[1])
+
+
+def _where(line: Line) -> str:
+    run, execution = line
+    return f"{capitalized(run.when(execution.step))}, {execution.node} runs {run.cite(execution)}."
+
+
+def _only_in_one_run(runs: Comparison, line: Line, *, is_dated: bool) -> str:
+    run, execution = line
+    side = "with" if run is runs.changed else "without"
+    when = f"{capitalized(run.when(execution.step))}," if is_dated else "Then"
+    return f"{when} {execution.node} runs {run.cite(execution)}, but only {side} the change."
+
+
+def _twins(line: Line, other: RecordedStory) -> list[Execution]:
+    """Return the other run's executions of this line: on the same node, in the same part of the story."""
+    run, execution = line
+    return other.runs_of(execution.node, execution.statement.line, run.part_of(execution.step))
+
+
+def _likeness(one: Execution, twin: Execution) -> tuple[bool, int, float]:
+    """Return a key that is greatest for the twin that does the same job."""
+    theirs = operands(twin)
+    equal = [
+        name for name, value in operands(one).items() if name in theirs and not differ(value, theirs[name])
+    ]
+    return _job(one) == _job(twin), len(equal), -abs(one.step.ms - twin.step.ms)
+
+
+def _job(execution: Execution) -> tuple[str, set[str]]:
+    """Return the method that has begun it, and the nodes that its calls have reached."""
+    return execution.step.method, {step.node for sent in execution.sent for step in sent.handled_by}
+
+
+def _way_to(execution: Execution | None) -> Iterator[Execution]:
+    """Yield an execution, the headers that have let it run, and so on for what has called or sent it."""
+    while execution is not None:
+        yield execution
+        earlier = execution.call.executions[: execution.place]
+        for guard in reversed(execution.statement.guards):
+            if header := next((one for one in reversed(earlier) if one.statement is guard), None):
+                yield header
+        execution = execution.call.origin
+
+
+def _source_in_one_run(runs: Comparison, answer: Line) -> Execution | None:
+    """If both runs get to the answer's line, return the last source of its values that only this run has."""
+    other = runs.other(answer.run)
+    if not _twins(answer, other):
+        return None
+    sources = sorted(_sources(answer.execution), key=lambda one: one.index, reverse=True)
+    return next((one for one in sources if not _twins(Line(answer.run, one), other)), None)
+
+
+def _sources(execution: Execution) -> set[Execution]:
+    """Return the executions of the same request or message from which a value has flowed into this one."""
+    found, waiting, root = {execution}, [execution], execution.call.root
+    while waiting:
+        one = waiting.pop()
+        sources = [local.by for local in one.used.values()]
+        sources += [change.by for change in one.reads.values() if change]
+        sources += [
+            call.executions[-1] for call in one.callees if call.executions and call.result is not None
+        ]
+        for source in sources:
+            if source is not None and source not in found and source.call.root is root:
+                found.add(source)
+                waiting.append(source)
+    return found
