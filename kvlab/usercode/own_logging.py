@@ -35,7 +35,7 @@ def _new_logging() -> ModuleType:
     # dictConfig closes all handlers in `_handlerList`. Python's list has those of the whole process.
     vars(own).update(vars(logging), root=root, _handlerList=[], __getattr__=submodule)
     vars(own).pop("config", None)
-    levels = ("debug", "info", "warning", "error", "exception", "critical")
+    levels = ("debug", "info", "warning", "warn", "error", "exception", "critical", "fatal")
     for name in ("basicConfig", "disable", "log", *levels):
         real = getattr(logging, name)  # the same code, but it finds the new root
         copy = vars(own)[name] = FunctionType(real.__code__, vars(own), name, real.__defaults__)

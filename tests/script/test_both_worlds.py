@@ -114,6 +114,8 @@ LOGGING = {
     ),
     "basicConfig": "import logging\nlogging.basicConfig(level='INFO')\nsay = logging.getLogger('a').info",
     "nothing set up": "from logging import warning as say",
+    "the old name warn": "from logging import warn as say",
+    "the old name fatal": "from logging import fatal as say",
     "a handler": (
         "import logging, sys\nlog = logging.getLogger('mine')\nlog.setLevel('DEBUG')\n"
         "log.addHandler(logging.StreamHandler(sys.stdout))\nsay = log.debug"
