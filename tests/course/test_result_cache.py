@@ -79,6 +79,23 @@ def test_other_code_keeps_no_result(text):
     assert not still_valid(known, text)
 
 
+@pytest.mark.long
+@pytest.mark.parametrize("step_edits", [{}, {"pop(0)": "pop()"}], ids=["pass", "failure"])
+@pytest.mark.parametrize(
+    "logs",
+    [
+        "import logging; logging.basicConfig(format='at %(lineno)d'); logging.error('')",
+        "from inspect import currentframe; print(currentframe().f_lineno)",
+    ],
+)
+def test_line_number_in_a_logged_text_follows_a_new_comment(logs, step_edits, tmp_path):
+    piece = edited(1, {"import kvlab": f"import kvlab\n{logs}"} | step_edits, tmp_path)
+    _, known = graded(OF, piece, restricted=False)
+    piece.write_text("# one\n# two\n" + piece.read_text())
+    reused, fresh = (graded(OF, piece, results, restricted=False)[0] for results in (known, None))
+    assert to_builtins(reused) == to_builtins(fresh)
+
+
 @pytest.fixture
 def piece(tmp_path):
     """A file that is at its second milestone, and has a stored verdict."""
@@ -101,6 +118,9 @@ def test_stored_verdict_is_for_one_exercise_seed_python_kvlab_and_text(piece, mo
         with monkeypatch.context() as patch:
             patch.setattr(*update)
             assert not cache(piece).parts.results
+    with monkeypatch.context() as patch:
+        patch.setenv("PYTHONOPTIMIZE", "1")  # it skips each `assert`
+        assert not cache(piece).parts.results
     piece.write_text(piece.read_text() + "# new\n")
     assert cache(piece).verdict() is None
 

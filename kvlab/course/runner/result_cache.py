@@ -48,7 +48,7 @@ class ResultCache:
         Raises OSError if the design can't be read. A missing or damaged cache counts as empty.
         """
         self._exercise, self._options, self._text = exercise, options, read_text(piece)
-        key = _kvlab_files(), sys.version, repr(exercise), str(piece), options.seed, options.previous_text
+        key = _kvlab_files(), _python(), repr(exercise), str(piece), options.seed, options.previous_text
         name = hashlib.sha256(ascii(key).encode()).hexdigest()[:24]
         self._path = user_state.folder() / "results" / f"{name}.json"
         self._entry = _Entry(PartResults(self._text, {}))
@@ -94,6 +94,11 @@ class ResultCache:
             write_atomically(self._path, msgspec.json.encode(entry))
             for old in sorted(folder.iterdir(), key=lambda file: file.stat().st_mtime_ns)[:-FILES_MAX]:
                 old.unlink()
+
+
+def _python() -> tuple[str, list[tuple[str, str]]]:
+    """Return the version and the settings of a grader's Python. With PYTHONOPTIMIZE, it skips asserts."""
+    return sys.version, sorted(item for item in os.environ.items() if item[0].startswith("PYTHON"))
 
 
 @cache
