@@ -132,6 +132,7 @@ def check_command(
         options = replace(options, caching=_caching(is_reported=reported, play=play))
         if junit or gradescope:  # the optional milestone's time would count against the limit of a grade
             options = replace(options, run_optional=False, cores=1)
+        checked_text = _text_of(path)
         with showing_progress(of, partial(_before_the_trace, lines_of)) as report:
             verdict = check_piece(of, path, options, report=report)
         of_the_starter, is_fit = _proofread(of, seed) if piece and not only else ([], True)
@@ -154,7 +155,11 @@ def check_command(
     else:
         if of.is_design and not whole and (cap := about_cap(verdict)):
             say(f"{cap}\n")  # above the report, which needs all rows of the screen
-        show_lines(_with_the_way_on(lines_of(verdict), of, verdict, progress))
+        if _text_of(path) == checked_text:
+            show_lines(_with_the_way_on(lines_of(verdict), of, verdict, progress))
+        else:
+            show_lines(lines_of(verdict))
+            say(f"\n{path.name} has changed during this check, so this result is old. Check it again.")
     for sentence in of_the_starter:
         say(sentence, err=as_json)
     with _saving(unsaved):
@@ -177,6 +182,13 @@ def check_command(
     if unsaved:
         sys.exit(2)
     sys.exit(0 if verdict.passed and is_fit else 1)
+
+
+def _text_of(path: Path) -> str | None:
+    """Return None if the file can't be read. The check says why."""
+    with contextlib.suppress(OSError):
+        return read_text(path)
+    return None
 
 
 def _options(only: Sequence[str], seed: int) -> list[str]:
