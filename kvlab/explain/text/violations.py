@@ -168,8 +168,7 @@ def _who(client: str) -> str:
 
 
 def key_text(key: str) -> str:
-    text = key if key.isprintable() and key else repr(key)
-    return text if len(text) <= KEY_MAX else f"{text[: KEY_MAX - 3]}..."
+    return key if key and key.isprintable() and len(key) <= KEY_MAX else short(key, KEY_MAX)
 
 
 def _values(values: v.Values, nothing: str = "nothing") -> str:

@@ -150,7 +150,7 @@ class _Writer:
             return self._number(value)
         if isinstance(value, str | bytes):
             self.characters += len(value)
-            return _cut(repr(value[: self.room]), self.room)
+            return _quoted(value, self.room)
         if not isinstance(value, ObjectCopy | dict | tuple | list | deque | set | frozenset):
             return repr(value)
         if levels == 0:
@@ -212,6 +212,20 @@ class _Writer:
                 kept = [part if is_kept else GAP for part, is_kept in zip(parts, matters, strict=True)]
                 return _end_of(kept, PRUNED_ROOM * self.room, 2)
         return _end_of(parts, self.room)
+
+
+def _quoted(value: str | bytes, room: int | None) -> str:
+    """Write a string. If it has no room, write its beginning and its length: 'abc...' (800 characters)."""
+    text = repr(value[:room])
+    if room is None or len(text) <= room:
+        return text
+    length = f"({len(value):,} {'characters' if isinstance(value, str) else 'bytes'})"
+    kept = min(len(value), room)
+    while kept > 1 and len(repr(value[:kept])) > room - len(GAP):  # so no escape is cut in the middle
+        kept -= 1
+    start = repr(value[:kept])
+    cut = f"{start[:-1]}{GAP}{start[-1]} {length}"
+    return repr(value) if len(value) <= len(cut) and len(repr(value)) <= len(cut) else cut
 
 
 def _cut(text: str, room: int | None) -> str:

@@ -1,6 +1,7 @@
 """For generated values, each text agrees with the value, and has `...` wherever a part is left out."""
 
 import glob
+import re
 from collections import Counter, OrderedDict, defaultdict, deque, namedtuple
 from fnmatch import fnmatchcase
 from random import Random
@@ -63,6 +64,7 @@ def entries(value, with_types=False):
 
 
 def agrees(text, whole):
+    text = re.sub(r"""\.\.\.['"] \([\d,]+ (characters|bytes)\)""", "...", text)
     return fnmatchcase(whole, glob.escape(text).replace("...", "?*"))
 
 

@@ -82,7 +82,9 @@ def nested(depth):
         (START_MS + 999_999, "T+999999"),
         (START_MS + 10**10, f"{START_MS + 10**10:.0f}"),
         ("x" * 34, f"'{'x' * 34}'"),
-        ("x" * 35, f"'{'x' * 32}..."),
+        ("x" * 35, f"'{'x' * 35}'"),  # its length would take more room
+        ("x" * 1200, f"'{'x' * 31}...' (1,200 characters)"),
+        (b"\n" * 99, "b'" + "\\n" * 15 + "...' (99 bytes)"),
         (object(), "<object>"),
         ((1,), "(1,)"),
         ([1], "[1]"),
@@ -91,7 +93,7 @@ def nested(depth):
         ({"k": (1, "a")}, "{'k': (1, 'a')}"),
         (["a" * 15] * 2, f"['{'a' * 15}', '{'a' * 15}']"),
         (["a" * 16, "b" * 16], f"[..., '{'b' * 16}']"),
-        (["a" * 40], f"['{'a' * 32}...]"),
+        (["a" * 80], f"['{'a' * 31}...' (80 characters)]"),
         (tuple(range(1_000_000, 1_000_006)), "(..., 1000002, 1000003, 1000004, 1000005)"),
         (("a" * 16, "b" * 16), f"('{'a' * 16}', '{'b' * 16}')"),
         (Cart("milk"), "Cart(items=['milk'])"),
@@ -107,7 +109,7 @@ def nested(depth):
         ({Cart(), Cart()}, "{...}"),
         (nested(7), "[[[[[[...]]]]]]"),
     ],
-    ids=range(38),
+    ids=range(40),
 )
 def test_value_is_written_as_in_python_but_short(value, text):
     assert short(copied(value)) == text
