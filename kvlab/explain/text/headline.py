@@ -5,6 +5,7 @@ from __future__ import annotations
 from kvlab.check.history import Operation, certainly_older
 from kvlab.design.disk.serialize import text_of
 from kvlab.explain.analysis.failure_facts import Findings
+from kvlab.explain.text.violations import unmet
 from kvlab.explain.text.words import short, spelled
 from kvlab.promises import GUARANTEES, SIBLINGS
 from kvlab.script.step_result import StepFailure
@@ -58,7 +59,7 @@ def _verdict(findings: Findings, failure: StepFailure) -> str:
         return f"The end breaks {failure.expected}: {found}."
     if _certainly_misses_a_write(findings):
         return "That read misses the write."
-    return f"Expected {failure.expected}, but found {found.rstrip('.')}."
+    return f"{unmet(failure.expected, found.rstrip('.'))}."
 
 
 def _certainly_misses_a_write(findings: Findings) -> bool:

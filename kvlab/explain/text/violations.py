@@ -103,7 +103,9 @@ def words_for(violation: v.Violation) -> Words:
             meaning = f": {GUARANTEES[promise]}" if promise in GUARANTEES else ""
             return Words(f"This run breaks {promise}: {reason}", f"{promise}{meaning}")
         case v.FailedExpectation(expected=expected, found=found):
-            return Words(f"Expected {expected}, but found {found}", expected)
+            return Words(unmet(expected, found), expected)
+        case v.Crash(error=error, is_growing=True):
+            return Words(error, "data that grows no faster than requests and messages arrive")
         case v.Crash(error=error):
             return Words(error, "a server that keeps running")
         case v.Unchecked(reason=reason):
@@ -117,6 +119,16 @@ def headline_for(violation: v.Violation) -> str:
     verb = "is stuck" if violation.is_endless else "crashes"
     place = f" in line {violation.line}" if violation.line else ""
     return f"{violation.node or 'Your code'} {verb}{place}: {violation.error}"
+
+
+def unmet(expected: str, found: str) -> str:
+    """Say that an `expect` line of a scenario has failed. `expected` is its condition."""
+    match expected.split():
+        case ["result", "=", outcome]:
+            return f"The last operation had to end as {outcome}, but it ended as {found}"
+        case ["result", "!=", outcome]:
+            return f"The last operation must not end as {outcome}, but it ended as {found}"
+    return f"Expected {expected}, but found {found}"
 
 
 def amount(number: float, unit: str) -> str:
