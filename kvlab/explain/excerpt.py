@@ -11,7 +11,7 @@ from kvlab.explain.analysis import anomalies
 from kvlab.explain.analysis.call_choice import Choice, block_of, choose
 from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.analysis.line_ranking import MOVED, Earlier, costs_of, familiarity_of
-from kvlab.explain.analysis.slicing_criterion import slice_of
+from kvlab.explain.analysis.slicing_criterion import refusals_in, slice_of
 from kvlab.explain.counterexample import Note, NoteKind, ShownCall, ShownLine
 from kvlab.explain.events.request_clients import client_names
 from kvlab.explain.recording.record import Record
@@ -41,6 +41,8 @@ def excerpt_of(
     required = [execution for _, execution in noted if execution]
     if failure and isinstance(violation, v.Crash | v.OverBudget | v.WrongReplicas | v.WrongMove):
         required.insert(0, failure)
+    if findings is not None and isinstance(violation, v.BrokenPromise):
+        required += refusals_in(record, findings)  # or an earlier turn of a retry loop would take their place
     costs = costs_of(record.log, sliced, familiarity)
     if any(note.kind is NoteKind.MISSING_AWAIT for note, _ in noted) and isinstance(violation, v.Crash):
         costs = {}  # we know the cause, and more lines would only hide it

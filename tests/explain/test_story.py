@@ -266,3 +266,56 @@ def test_last_message_has_no_arguments_if_a_partial_record_lacks_them(found_in, 
     monkeypatch.setattr(replay, "WHOLE_OPERATIONS_MAX", -1)
     found = found_in(GOSSIP, "wait 300ms; partition n1 | n2 n3; wait 2s; expect n1 sees n3 = alive")
     assert story(found)[0] == "n1 gets its last message from n3 before the failure: `hear`."
+
+
+REFUSES_A_RETRY = """
+    async def put(self, key, value):
+        for _ in range(2):
+            try:
+                return await self.call("n1", self.keep, key, value)
+            except kvlab.Unknown:
+                continue
+            except Taken:
+                raise kvlab.Failed("no")
+    async def keep(self, key, value):
+        if key in self.store:
+            raise Taken
+        self.store[key] = value
+    async def get(self, key):
+        return self.store.get(key)
+"""
+
+
+def test_refusal_of_a_retry_is_told_and_its_line_is_shown(found_in):
+    lines = (
+        "hold all from n1 to n2 for 10ms lost as h; put k milk via n2; get k via n1; check failed-is-failed"
+    )
+    found = found_in(REFUSES_A_RETRY, lines, before="class Taken(Exception): pass")
+    assert "On n1, keep raises Taken()." in story(found)
+    assert 'raise kvlab.Failed("no")' in words(found, 24)
+
+
+FETCHES = """
+    async def put(self, key, value):
+        await self.each(self.nodes, self.keep, key, value)
+    async def keep(self, key, value):
+        self.store[key] = value
+    async def get(self, key):
+        answers = await self.each(self.nodes, self.fetch, key)
+        found = {}
+        for answer in answers.values():
+            found.update(answer)
+        return found.get("cart")
+    async def fetch(self, key):
+        return ANSWER
+"""
+
+
+@pytest.mark.parametrize(
+    ("answer", "told"), [("self.disk.get(key, {})", 3), ("{'typo': self.store[key]}", 0)]
+)
+def test_answer_gets_a_step_if_it_lacks_the_value_that_its_node_stores(found_in, answer, told):
+    found = found_in(FETCHES.replace("ANSWER", answer), "put k milk via n1; get k via n2; check linearizable")
+    answers = [step.text for step in found.steps if "fetch returns" in step.text]
+    assert len(answers) == 3 if told else len(answers) < 3
+    assert all("fetch returns {}" in text for text in answers[:told])

@@ -295,9 +295,14 @@ def _of_the_history(record: Record, findings: Findings) -> Iterator[Dependence]:
     if findings.wrong and (missed := _call_for(record, findings, findings.missed)):
         yield from (Dependence(execution, MISSED_WRITE) for execution in missed.executions)
     yield from (Dependence(drop.by, LOST_VALUE) for drop in findings.drops if drop.by)
+    yield from (Dependence(refusal, 0) for refusal in refusals_in(record, findings))
+
+
+def refusals_in(record: Record, findings: Findings) -> Iterator[Execution]:
+    """Yield the line that has told a client "failed", for each such operation of the contradiction."""
     for op in findings.ops:
         if op.outcome == "failed" and (refusal := _last_of(_call_for(record, findings, op))):
-            yield Dependence(innermost(refusal), 0)
+            yield innermost(refusal)
 
 
 def _requests_for(record: Record, subject: Subject, violation: v.Violation) -> Iterator[Dependence]:

@@ -206,7 +206,7 @@ class NodeEvents:
         return Event(EventKind.MESSAGE, stop, label, message.step.node, receivers, group=group)
 
     def _troubled_answers(self) -> Iterator[Event]:
-        """An answer that arrives in time needs no row: the caller's line shows it."""
+        """An answer that arrives in time needs no row, if the box of its node's copy says the same."""
         shown = {*self._shown.messages}
         for answer in self._shown.record.messages:
             question = answer.question
@@ -214,7 +214,8 @@ class NodeEvents:
                 continue
             transit = next(iter(self._shown.transits.get(answer, ())), None)
             fate = self._fate(transit) if transit else Fate.ARRIVES
-            if answer.is_error or self._is_marked(answer) or (transit and self._is_missed(transit)):
+            is_news = answer.is_error or self._is_marked(answer) or self._differs_from_the_copy(answer)
+            if is_news or (transit and self._is_missed(transit)):
                 verb = "raises" if answer.is_error else "returns"
                 place = self._index.at(self._state.position_of(answer.step))
                 stop, receivers = (
@@ -233,9 +234,19 @@ class NodeEvents:
                 yield from self._late_arrival(answer, question) if fate is Fate.LATE else ()
 
     def _is_a_hidden_error(self, answer: CallMessage) -> bool:
-        """Return whether a request of the headline gets its ok in spite of this error."""
-        request = self._shown.request_of(answer.step)
-        return answer.is_error and request in self._shown.in_the_headline and request.is_ok
+        """Return whether this is an error in a request of the headline. Its client hears only the outcome."""
+        return answer.is_error and self._shown.request_of(answer.step) in self._shown.in_the_headline
+
+    def _differs_from_the_copy(self, answer: CallMessage) -> bool:
+        """Return whether a node answers a read with other values than the box of its copy shows."""
+        request, step = self._shown.request_of(answer.step), answer.step
+        if request is None or not request.is_a_read or step.assigns_a_row:
+            return False
+        if not (self._shown.shows_all or request in self._shown.in_the_headline):
+            return False
+        has_a_box = step.earlier is None and self._looks_at_saved_data(step)
+        stored = self._copy_before(step, request.key)
+        return has_a_box and self._shown.values_in(answer.data) != self._shown.values_in(stored)
 
     def _late_arrival(self, answer: CallMessage, question: CallMessage) -> Iterator[Event]:
         """Only the answer that ends a wait has a step at which it arrives. An earlier one gets no row."""
@@ -307,15 +318,22 @@ class NodeEvents:
 
     def _looked_at(self, step: NodeStep, key: str, stop: Stop) -> list[Copy]:
         """Return the copy that a node has when this step begins, if the step uses what the node has saved."""
-        if not key or not (step.assigns_a_row or any(variable.is_saved for variable in step.reads)):
+        if not key or not self._looks_at_saved_data(step):
             return []
+        return [Copy(step.node, key, copy_text(self._copy_before(step, key)), stop)]
+
+    def _looks_at_saved_data(self, step: NodeStep) -> bool:
         if self._shown.record.is_partial and self._first_line(step) is None:
-            return []
+            return False
+        return step.assigns_a_row or any(variable.is_saved for variable in step.reads)
+
+    def _copy_before(self, step: NodeStep, key: str) -> object:
+        """Return what the node has in `store` when this step begins, or MISSING."""
         history = self._history[step.node, key]
         count = bisect_left(history, step.index, key=lambda change: change.step.index)
         while count < len(history) and history[count].step is step and history[count].by is None:
             count += 1  # a partial record has noticed these only now
-        return [Copy(step.node, key, copy_text(history[count - 1].new if count else MISSING), stop)]
+        return history[count - 1].new if count else MISSING
 
     def _key_of(self, step: NodeStep) -> str:
         request = self._shown.request_of(step)

@@ -175,13 +175,13 @@ class Selection:
 
     def _changes_a_value(self, change: Assignment) -> bool:
         old, new = (self._entry_of(attribute) for attribute in (change.old, change.new))
-        has_a_value = bool(self._values_in(old) or self._values_in(new))
-        return has_a_value and new is not UNSEEN and self._values_in(old) != self._values_in(new)
+        has_a_value = bool(self.values_in(old) or self.values_in(new))
+        return has_a_value and new is not UNSEEN and self.values_in(old) != self.values_in(new)
 
     def entry_text(self, attribute: object) -> str | None:
         """Write what an attribute has under the key. None: nothing."""
         entry = self._entry_of(attribute)
-        return None if entry is MISSING else "\n".join(self._values_in(entry)) or short(entry)
+        return None if entry is MISSING else "\n".join(self.values_in(entry)) or short(entry)
 
     def _entry_of(self, attribute: object) -> object:
         """Of a dict that is too large to copy, or of another kind of value, we may not know it."""
@@ -189,7 +189,8 @@ class Selection:
             return MISSING if attribute is MISSING or attribute is None else UNSEEN
         return attribute.get(self.key, UNSEEN if UNSEEN in attribute else MISSING)
 
-    def _values_in(self, entry: object) -> list[str]:
+    def values_in(self, entry: object) -> list[str]:
+        """Return the clients' values for the key that are somewhere in this copy of an object."""
         return [message_labels.shown(value) for value in self._written if contains(entry, text_of(value))]
 
     # -- messages ----------------------------------------------------------------------------------
