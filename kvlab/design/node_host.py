@@ -48,7 +48,8 @@ class AsStage(Requests):
     host: NodeHost
 
     def __init__(self, host: NodeHost, config: ClusterConfig, ring: RingSpec) -> None:
-        self.host, self.tasks, packer = host, host.tasks_class(host, host.try_to_save, host._marks), Packer()
+        self.host, self.tasks = host, host.tasks_class(host, host.try_to_save, host._marks)
+        packer = host.new_packer()
         # Each start runs the file again. So simulated nodes share no global, and a restart loads an edit.
         self.tasks.module = module = host.run_file(self.tasks)
         packer.use(module)
@@ -158,6 +159,9 @@ class NodeHost(OwnHost):
 
     def run_file(self, tasks: Tasks) -> ModuleType:
         return execute(Path(self.stage.file), MODULE, builtins_for(tasks), compiled)
+
+    def new_packer(self) -> Packer:
+        return Packer()
 
     def write(self, write: Write) -> Work[Decided]:
         return self._tried(super().write(write))

@@ -180,6 +180,8 @@ class Crash(_Violation, frozen=True, kw_only=True):
     line: int = 0
     at_ms: float = 0
     is_endless: bool = False
+    is_growing: bool = False
+    """kvlab has ended the run, because a value keeps growing. `line` makes it grow."""
     peer: str = ""
     """If kvlab was asking the method with @kvlab.alive. If it was asking for replicas, there's a `key`."""
 

@@ -45,10 +45,11 @@ def report_failure(
     lines = [str(line) for line in (cluster, *commands)]
     found = _counterexample(check_run, failure, commands, piece, explains)
     found = with_broken_rule(found, suite, check_rule, failure)
-    found = replace(found, scenario="".join(f"{line}\n" for line in lines))
     violation, words = found.violation, words_for(found.violation)
+    is_growing = isinstance(violation, v.Crash) and violation.is_growing
+    found = replace(found, scenario="" if is_growing else "".join(f"{line}\n" for line in lines))
     line = violation.line if isinstance(violation, v.Crash) else 0
-    has_a_run = bool(commands or line) and not isinstance(violation, v.Unchecked)
+    has_a_run = bool(commands or line) and not isinstance(violation, v.Unchecked) and not is_growing
     scenario = [lines[0], str(Say(f"Watch for this: {' '.join(words.got.split())}")), *lines[1:]]
     earlier = "From {}: {}".format(*failure.earlier_check) if failure.earlier_check else ""
     why = f"{earlier} {failure.story}".strip()

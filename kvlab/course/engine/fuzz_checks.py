@@ -12,7 +12,7 @@ from kvlab import stages
 from kvlab.config import ClusterConfig
 from kvlab.course.engine.harness import CheckFailed, CheckRun, crashed
 from kvlab.course.engine.requirements import CheckSpec
-from kvlab.course.engine.step_budget import METER
+from kvlab.course.engine.step_budget import METER, RanAway
 from kvlab.course.verdict import CheckOutcome
 from kvlab.fuzz.judge import Judged, Kind
 from kvlab.fuzz.pipeline import find_counterexample
@@ -57,6 +57,10 @@ def fuzz(
     tally = FuzzStatistics(stages.find(config.stage))
     with closing(search(config, seeds, sizes=(), graded=True, assume_seconds=assume_seconds)) as runs:
         for run in runs:
+            if run.failed:
+                METER.blame_a_runaway()
+            if isinstance(METER.error, RanAway):  # to confirm that would take as long again
+                raise _failure_of(run) if run.failed else crashed(METER.error, "a random run", ())
             if run.failed or run.kind is Kind.OURS or METER.error:
                 failure = _shrunk_failure(check_run, run, work=0)
                 if METER.error is None:  # an endless loop's line says it all

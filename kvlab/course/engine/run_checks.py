@@ -22,7 +22,7 @@ from kvlab.course.engine.check_parts import Part, result_of_check
 from kvlab.course.engine.failure_report import cluster_line, merge_waits, refresh_line_numbers, report_failure
 from kvlab.course.engine.harness import CheckFailed, CheckRun
 from kvlab.course.engine.requirements import CheckSpec
-from kvlab.course.engine.step_budget import METER, run_counted
+from kvlab.course.engine.step_budget import METER, RanAway, run_counted
 from kvlab.course.engine.suite import CheckSuite
 from kvlab.course.verdict import Check, CheckOutcome
 from kvlab.design.loader import of_node
@@ -163,12 +163,16 @@ class PartRunner:
             self._suite.run_part(part, check_run)
         except CheckFailed as failed:
             failure = failed
+            if failure.outcome in (CheckOutcome.FAILED, CheckOutcome.RAISED):
+                METER.blame_a_runaway()
         except MemoryError:
             raise
         except Exception as error:
             story = f"the check {part.check or part.milestone} has a bug"
             failure = CheckFailed(v.Unchecked(reason=described(error)), story)
             failure.outcome = CheckOutcome.OURS
+        if isinstance(METER.error, RanAway):
+            return _ran_away(METER.error, failure)
         return failure if METER.error is None else _out_of_steps(METER.error, failure)
 
     def _demo_scenario(self, check_run: CheckRun) -> str:
@@ -194,6 +198,19 @@ def cluster_of(suite: CheckSuite, piece: Path, seed: int) -> ClusterConfig:
     stage = replace(suite.stage_to_check(declared, path), host="project")
     start = StartCluster(stage, suite.cluster_settings)
     return checked(start.config(FIXED_SEED if suite.has_fixed_seed else seed))
+
+
+def _ran_away(error: RanAway, before: CheckFailed | None) -> CheckFailed:
+    """Return the failure of a check whose data kept growing. `before` is what the check itself then found.
+
+    It has no scenario. Only a check measures values, so a replay would go on until the memory is full.
+    """
+    failure = CheckFailed(replace(crash_of(error, is_endless=True), is_growing=True))
+    failure.outcome, failure.replays = CheckOutcome.ENDLESS, False
+    if before is not None:
+        failure.story, failure.printed = before.story, before.printed
+        failure.earlier_check, failure.is_random = before.earlier_check, before.is_random
+    return failure
 
 
 def _out_of_steps(error: PieceError, before: CheckFailed | None) -> CheckFailed:

@@ -12,21 +12,20 @@ import ast
 import sys
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import AbstractContextManager, contextmanager, nullcontext
+from contextlib import contextmanager
 from functools import lru_cache
 from itertools import chain, compress, cycle, repeat
 from pathlib import Path
 from types import CodeType, ModuleType
 from typing import NoReturn
 
-from kvlab.config import ClusterConfig
+from kvlab.course.engine.data_growth import Growth, GrowthMeter
+from kvlab.course.engine.growth_sites import MEASURE, add_growth_sites
 from kvlab.course.engine.requirements import STRETCHES, WAIT_STEPS
 from kvlab.course.verdict import Hotspot
 from kvlab.design.disk.serialize import MODULE
-from kvlab.design.node_host import NodeHost
 from kvlab.design.stdlib_shims import builtins_for, parsed
 from kvlab.design.tasks import Tasks, line_in
-from kvlab.messages import Frame, NodeId
 from kvlab.usercode.load_file import PieceFailed, execute
 
 _TICKS, _STEP, _LOOP = "__kvlab_ticks__", "__kvlab_step__", "__kvlab_loop__"
@@ -38,6 +37,10 @@ PULSE_WAITS = 500
 """The most awaits and messages between two pulses. Each batch of steps also ends with one."""
 HOT_STEPS = 100
 """The steps of one function for each await or message, above which it's a hotspot."""
+
+
+class RanAway(PieceFailed):
+    """The design's data keeps growing."""
 
 
 class Meter:
@@ -57,6 +60,8 @@ class Meter:
         self._steps_by_code: Counter[str] = Counter()
         self._waits = 0
         self._pulse: Callable[[], object] = lambda: None
+        self.growth = self.new_growth_meter()
+        """That of the cluster in which a node has started last."""
         self.begin("", 0)
 
     def begin(self, file: str, steps: int) -> None:
@@ -67,7 +72,7 @@ class Meter:
         self._batch.clear()
         self._ends_at = steps - self._stretch
         self.error: PieceFailed | None = None
-        """Names the line at which the steps ran out. The reader's code may have caught it."""
+        """Names the line at which the steps ran out or the data ran away. The design may have caught it."""
 
     def renew(self) -> None:
         """Refill the step budget for the next phase of a check, unless it has already run out."""
@@ -109,6 +114,7 @@ class Meter:
         self._steps_by_code[sys._getframe(1).f_code.co_qualname] += len(self._batch)
         self._batch.clear()
         if self.left < self._ends_at:
+            self.blame_a_runaway()
             said = f"{self._stretch:,} steps without an `await`. Is it an endless loop?"
             if self.left < 0:
                 said = f"{self._steps:,} steps in one check. Does it work, wake up or send far too often?"
@@ -119,6 +125,24 @@ class Meter:
         self._pulse()
         self._batch[:] = [True] * self._batch_size
         raise StopIteration
+
+    def new_growth_meter(self) -> GrowthMeter:
+        """Return a meter for the values of one cluster. If they run away, it ends the check."""
+        return GrowthMeter(lambda: self._waits, self._end_for_growth)
+
+    def blame_a_runaway(self) -> None:
+        """Call this when the check fails. If a value is running away, that becomes its `error`.
+
+        It's the likely cause, and a replay that explains the failure would take very long.
+        """
+        if self.error is None and (growth := self.growth.runaway()):
+            self._end_for_growth(growth)
+
+    def _end_for_growth(self, growth: Growth) -> None:
+        """Take away all steps, so the design's next one raises. This may be called during a save."""
+        self.error = self.error or RanAway(self._file, growth.line, growth.text)
+        self.left = -1
+        self._batch.clear()
 
     def charge_wait(self) -> bool:
         """Charge an `await` or a sent message to the step budget, and reset the endless loop detector.
@@ -136,7 +160,8 @@ class Meter:
         return True
 
     def reset_profile(self) -> None:
-        """Forget the counts that `hotspot` uses."""
+        """Forget the counts that `hotspot` uses, and the values of the last cluster."""
+        self.growth = self.new_growth_meter()
         self.calls.clear()
         self._steps_by_code.clear()
         self._waits = 0
@@ -161,29 +186,11 @@ METER = Meter()
 """There is only one, because a world makes its own hosts. So a process runs one check at a time."""
 
 
-class CountedHost(NodeHost):
-    """A node whose steps count."""
-
-    @classmethod
-    def watchdog(cls, config: ClusterConfig) -> AbstractContextManager[object]:
-        """Disable the wall-clock watchdog with a no-op context. The step budget ends endless loops."""
-        return nullcontext()
-
-    def run_file(self, tasks: Tasks) -> ModuleType:
-        """Execute the design's file with step counters, for the node that owns `tasks`. Return its module."""
-        return run_counted(Path(self.stage.file), tasks)
-
-    def _send(self, to: NodeId, frame: Frame, question: str = "") -> None:
-        """Send a message, and charge it to the step budget. In a reply, `question` is the request's ID."""
-        if not self.dead:  # after a flood, a loop that only sends must still count as one without an `await`
-            METER.charge_wait()
-        super()._send(to, frame, question)
-
-
-def run_counted(path: Path, tasks: Tasks | None = None) -> ModuleType:
+def run_counted(path: Path, tasks: Tasks | None = None, growth: GrowthMeter | None = None) -> ModuleType:
     """Execute a design's file with step counters compiled in, and return its module. Raises PieceError.
 
     `tasks` manages the coroutines of the node that will run it. Pass None if you only inspect the module.
+    `growth` measures the values of that node's cluster.
     """
     counters = {
         _TICKS: METER.ticks,
@@ -191,14 +198,19 @@ def run_counted(path: Path, tasks: Tasks | None = None) -> ModuleType:
         _LOOP: compress,  # it takes one tick with each item of the loop
         _WAIT: METER.charge_wait,
         _CALLS: METER.calls,
+        MEASURE: (growth or METER.new_growth_meter()).measure,
     }
     return execute(path, MODULE, builtins_for(tasks) | counters, _compile_with_counters)
 
 
 @lru_cache(maxsize=4)
 def _compile_with_counters(text: str, path: str) -> CodeType:
-    """Compile this source with a call to the step counter in each function, loop and `await`."""
+    """Compile this source with a call to the step counter in each function, loop and `await`.
+
+    The code also measures each value that it makes larger.
+    """
     tree = parsed(text, path)
+    add_growth_sites(tree)
     for node in list(ast.walk(tree)):
         match node:
             case ast.FunctionDef() | ast.AsyncFunctionDef():

@@ -69,7 +69,8 @@ def main(exercise_key: str, verdict_file: str) -> None:
 def _debug(exercise: DesignExercise, verdict: Verdict) -> None:
     """Replay the verdict's counterexample in the debugger, or else run its checks again."""
     piece, first = Path(verdict.piece).absolute(), verdict.first
-    if first is None or first.failure is None or (found := first.failure.counterexample) is None:
+    found = first.failure.counterexample if first and first.failure else None
+    if found is None or not found.scenario:
         names = [check.name for check in verdict.checks] if first is None else [first.name]
         _debug_checks(exercise, piece, verdict.seed, names)
         return

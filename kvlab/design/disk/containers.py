@@ -374,7 +374,7 @@ def made(kind: type[T], *arguments: Any) -> T:
 def _check(packer: Packer, value: object) -> None:
     """Raise TypeError now, at the reader's line, if a restart wouldn't bring this back."""
     if not is_simple(value):
-        packer.pack(value, to_save=True)
+        packer.pack_assigned(value)
 
 
 def _is_literal(key: Any, depth: int = 0) -> bool:

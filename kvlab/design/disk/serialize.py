@@ -91,6 +91,10 @@ class Packer:
             self._idle.append(pickler)
         return data
 
+    def pack_assigned(self, thing: object) -> bytes:
+        """Pack a value that a line of the design is putting on its disk right now. Raises TypeError."""
+        return self.pack(thing, to_save=True)
+
     def unpack(self, data: bytes) -> Any:
         if not _NAMING.search(data):
             return pickle.loads(data)  # three times as fast

@@ -118,6 +118,8 @@ def headline_for(violation: v.Violation) -> str:
         return words_for(violation).headline
     verb = "is stuck" if violation.is_endless else "crashes"
     place = f" in line {violation.line}" if violation.line else ""
+    if violation.is_growing:
+        return f"Your data keeps growing{place}: {violation.error}"
     return f"{violation.node or 'Your code'} {verb}{place}: {violation.error}"
 
 

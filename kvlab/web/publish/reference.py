@@ -20,6 +20,7 @@ from kvlab.core import raft_state_machine
 from kvlab.course import workspace_zip
 from kvlab.course.catalog import our_cases, our_projects
 from kvlab.course.chapters import chapters
+from kvlab.course.engine import data_growth
 from kvlab.course.engine.requirements import STRETCHES
 from kvlab.course.mydb.registry import MYDB, SOLUTION_NAMES, STEPS
 from kvlab.course.mydb.step import STEP_BUDGET
@@ -352,6 +353,29 @@ def raft_limits() -> Iterator[str]:
     )
 
 
+def growth_limits() -> Iterator[str]:
+    items, rows = data_growth.Unit.ITEMS, data_growth.Unit.ROWS
+    yield (
+        "**A check stops data that multiplies.** It counts, so the speed of your machine doesn't matter. "
+        "It measures the collections and strings that your lines build, your calls, and what you save:"
+    )
+    yield (
+        f"* A character or a byte counts as one byte, an item as {items.bytes_each}, and an entry of "
+        f"`store`, `disk` or `disk.log` as {rows.bytes_each}.\n"
+        f"* Each value may have {data_growth.ALLOWANCE_BYTES // 1000} kB. That rises by "
+        f"{data_growth.BYTES_PER_WAIT} bytes for each `await` or message of the run, and by "
+        f"{data_growth.BYTES_PER_WRITTEN_BYTE} for each byte that a client writes. So you can keep a log "
+        "of short lines.\n"
+        f"* A larger value counts as work if it has doubled {data_growth.DOUBLINGS} times, each time after "
+        "an `await`. It counts whenever you build, send or save it. If you add to it in place, only the "
+        f"growth counts. As work, such an entry counts {data_growth.ROW_WORK_BYTES} bytes, and each "
+        f"collection or string in a call or a saved value adds {data_growth.OBJECT_WORK_BYTES}.\n"
+        f"* If a run fails in another way after {data_growth.BLAMED_WORK_BYTES // 10**6} MB of such work, "
+        "the report names the growing value.\n"
+        f"* A single value of more than {data_growth.VALUE_BYTES_MAX // 10**6} MB ends the check at once."
+    )
+
+
 def code_limits() -> Iterator[str]:
     yield "## Your code"
     yield ("The limit on run time applies to all code that you write, and the others to a [design](node.md).")
@@ -377,10 +401,15 @@ def code_limits() -> Iterator[str]:
             f"{STEP_BUDGET:,}, or {STEP_BUDGET // STRETCHES:,} without an `await`",
             "the check fails",
         ),
+        (
+            "work on values that keep doubling, in one run of a check",
+            f"{data_growth.WORK_BYTES // 10**6} MB",
+            "the check fails",
+        ),
         ("messages plus tasks, per node and second (simulator)", f"{tasks.BUSY_MAX:,}", stops),
         ("messages plus tasks, per node and second (processes)", f"{tasks.BUSY_MAX_REAL:,}", stops),
     )
-    yield "In each case, the error message shows the line of your code. Two of these limits aren't fixed:"
+    yield "The error message shows the line of your code. Two of these limits aren't fixed:"
     yield (
         f"* **Run time.** For a design, the limit rises by {node_host.ROW_S * 1000:g} ms for each entry in "
         f"`store`, `disk` and `disk.log`, and by {node_host.MEGABYTE_S:g} s for each MB of saved data.\n"
@@ -388,6 +417,7 @@ def code_limits() -> Iterator[str]:
         "that the node works on in that second. It also rises by the number of keys in `store` times the "
         "number of nodes, so a repair can send every key to every node."
     )
+    yield from growth_limits()
     yield ("A node checks each [context](node.md#replicas-and-siblings) that a client sends:")
     yield limits_table(
         ("nesting depth, even if your Python can send more", f"{validate.DEPTH_MAX:,}", _REJECTS),

@@ -1,0 +1,224 @@
+"""Notice data that multiplies, and say which line makes it grow.
+
+A design may be wasteful: it may log each message, or send all its keys at once. Such a value grows with what
+happens in the cluster. So each cluster has an *allowance*, which rises with each `await`, message and write.
+A value *runs away* if it has doubled again and again, and is larger than that. Even then the check goes on,
+until the work on such values exceeds a budget.
+
+Invariant: only counts decide. So a slow or busy machine gives the same verdict.
+"""
+
+from __future__ import annotations
+
+import pickle
+from collections import Counter, OrderedDict, defaultdict, deque
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass
+from enum import Enum
+from itertools import islice
+from typing import Any, NamedTuple, TypeVar
+
+from kvlab.design.disk.containers import DiskLog, NodeDisk, Values
+from kvlab.design.previews import briefly
+
+T = TypeVar("T")
+
+ALLOWANCE_BYTES = 100_000
+"""The size that one value may always have."""
+BYTES_PER_WAIT, BYTES_PER_WRITTEN_BYTE = 100, 10
+"""How much the allowance rises with each `await` or message, and with each byte that a client writes."""
+DOUBLINGS = 3
+"""How often a value must have doubled, each time after an `await`. A table that is built once is fine."""
+WORK_BYTES = 80_000_000
+"""The bytes of runaway values that a cluster may build, send and save in all.
+
+Less would give a quicker verdict. But a list that multiplies only during a fault passes a released task, and
+one such file needs 35 MB.
+"""
+ROW_WORK_BYTES = 400
+"""The work for a new entry of `store`, `disk` or its log. kvlab saves each of them by itself."""
+OBJECT_WORK_BYTES = 40
+"""The extra work for each object in a message or a saved value. Unpacked, it takes far more memory."""
+BLAMED_WORK_BYTES = WORK_BYTES // 10
+"""The work from which a runaway value is the reason that we give, if the check fails in another way first."""
+VALUE_BYTES_MAX = 200_000_000
+"""The size at which a value ends the check at once. The next doublings would fill the memory."""
+SMALL_BYTES = 1000
+"""The size below which we don't look at a value."""
+CONTAINED_SHARE = 20
+"""A runaway text or message may be this many times as large as the collection that makes it grow."""
+SAMPLE_ITEMS = 10_000
+"""The items among which we look for repeats."""
+
+
+class Unit(Enum):
+    """What a value's length counts. Of two growing values, the earlier unit is more likely the cause."""
+
+    ITEMS = "items", 10
+    ROWS = "entries", 100
+    CHARACTERS = "characters", 1
+    BYTES = "bytes", 1
+
+    def __init__(self, word: str, bytes_each: int) -> None:
+        self.word, self.bytes_each = word, bytes_each
+
+
+_UNITS: dict[type, Unit] = {
+    **dict.fromkeys(
+        (list, tuple, set, frozenset, dict, deque, defaultdict, OrderedDict, Counter), Unit.ITEMS
+    ),
+    **dict.fromkeys((Values, NodeDisk, DiskLog), Unit.ROWS),
+    **dict.fromkeys((bytes, bytearray), Unit.BYTES),
+    str: Unit.CHARACTERS,
+}
+_SMALL_LENGTHS = {kind: SMALL_BYTES // unit.bytes_each for kind, unit in _UNITS.items()}
+
+
+class Site(NamedTuple):
+    """A place at which a value can grow."""
+
+    line: int
+    """0 if no line of the design is at work, as when kvlab saves a value that has changed."""
+    name: str
+    """What a report calls the value, such as "`self.hints`"."""
+    is_in_place: bool = False
+    """The line adds to the value. Otherwise it builds a new one, and all of that counts as work."""
+
+
+@dataclass(slots=True)
+class _History:
+    """The lengths that a site has seen."""
+
+    unit: Unit
+    first: int
+    largest: int = 0
+    doubled_to: int = 0
+    doubled_at_wait: int = -1
+    doublings: int = -1  # the first length isn't one
+    excess: int = 0
+    """By how much this site has beaten the cluster's longest values. A line that only copies gets none."""
+    repeated: str = ""
+    """A sentence about the most frequent item, if the value had few different ones when it last doubled."""
+
+    @property
+    def largest_bytes(self) -> int:
+        return self.largest * self.unit.bytes_each
+
+
+class Growth(NamedTuple):
+    """A value that keeps growing, in words. `line` is 0 if we don't know it."""
+
+    line: int
+    text: str
+
+
+class GrowthMeter:
+    """The sizes of the values of one cluster."""
+
+    def __init__(self, count_waits: Callable[[], int], on_runaway: Callable[[Growth], object]) -> None:
+        """`count_waits` returns a running count of `await`s and messages. `on_runaway` must end the check."""
+        self._count_waits, self._on_runaway = count_waits, on_runaway
+        self._waits_at_start = count_waits()
+        self._histories: dict[Site, _History] = {}
+        self._longest = dict.fromkeys(Unit, 0)
+        self._written_bytes = 0
+        self.work_bytes = 0
+        """What counts against WORK_BYTES so far."""
+        self._runaway_bytes = 0  # the largest value that has run away
+
+    def allow_write(self, size: int) -> None:
+        """Raise the allowance, because a client writes a key and a value of this many bytes."""
+        self._written_bytes += size
+
+    def measure(self, value: T, site: tuple[int, str, bool]) -> T:
+        """Note the size of a value, and return that value. `site` has the fields of a Site, as a constant."""
+        small = _SMALL_LENGTHS.get(type(value))
+        if small is not None and len(value) >= small:  # type: ignore[arg-type]
+            self._note(value, site)
+        return value
+
+    def runaway(self) -> Growth | None:
+        """Return a value that has run away for a while, or None. If several have, return their cause."""
+        if self.work_bytes < BLAMED_WORK_BYTES:
+            return None
+        size = self._runaway_bytes // CONTAINED_SHARE
+        return self._cause_among(lambda history: history.largest_bytes >= size)
+
+    def repeating(self) -> Growth | None:
+        """Return a sequence that keeps getting the same items, even if it's within its allowance."""
+        return self._cause_among(lambda history: bool(history.repeated))
+
+    def _note(self, value: Any, fields: tuple[int, str, bool]) -> None:
+        """Add a value that isn't small to the history of its site, and charge it if it runs away."""
+        site, unit, length = Site(*fields), _UNITS[type(value)], len(value)
+        if (history := self._histories.get(site)) is None or history.unit is not unit:
+            history = self._histories[site] = _History(unit, first=length)
+        waits, added = self._count_waits() - self._waits_at_start, length - history.largest
+        if added > 0:
+            history.largest = length
+            history.excess += max(0, length - self._longest[unit])
+            self._longest[unit] = max(length, self._longest[unit])
+        if length >= 2 * history.doubled_to:
+            if waits != history.doubled_at_wait:
+                history.doublings += 1
+                history.repeated = _repeats_in(value) if history.doublings >= DOUBLINGS else ""
+            history.doubled_to, history.doubled_at_wait = length, waits
+        size = length * unit.bytes_each
+        allowance = ALLOWANCE_BYTES + BYTES_PER_WAIT * waits + BYTES_PER_WRITTEN_BYTE * self._written_bytes
+        if size > allowance and history.doublings >= DOUBLINGS:
+            self._runaway_bytes = max(size, self._runaway_bytes)
+            self.work_bytes += _work_on(value, max(1, added) if site.is_in_place else length)
+            if self.work_bytes > WORK_BYTES:
+                self._on_runaway(self.runaway() or _described(site, history))
+        if size > VALUE_BYTES_MAX:
+            self._on_runaway(_described(site, history))
+
+    def _cause_among(self, fits: Callable[[_History], bool]) -> Growth | None:
+        """Among the values that have doubled often and that fit, return the one that made the others grow."""
+        grown = [
+            (site, history)
+            for site, history in self._histories.items()
+            if history.doublings >= DOUBLINGS and fits(history)
+        ]
+        for unit in Unit:
+            if same_unit := [(site, history) for site, history in grown if history.unit is unit]:
+                return _described(*max(same_unit, key=lambda one: (bool(one[0].line), one[1].excess)))
+        return None
+
+
+def _work_on(value: Any, new_length: int) -> int:
+    """Return what it counts against WORK_BYTES to make so much of this value."""
+    unit = _UNITS[type(value)]
+    if unit is Unit.ROWS:
+        return new_length * ROW_WORK_BYTES
+    if type(value) is bytes:  # pickle marks each collection and string that it hasn't packed before
+        return new_length + value.count(pickle.MEMOIZE) * OBJECT_WORK_BYTES
+    return new_length * unit.bytes_each
+
+
+def _described(site: Site, history: _History) -> Growth:
+    """Say how much the value at this site has grown."""
+    since = f" from {history.first:,}" if history.first < history.largest else ""
+    text = f"{site.name} has grown{since} to {history.largest:,} {history.unit.word}."
+    return Growth(site.line, f"{text} {history.repeated}".strip())
+
+
+def _repeats_in(value: Iterable[object]) -> str:
+    """Return a sentence that names an item of a sequence, if most of its items are repeats. Otherwise ""."""
+    if not isinstance(value, list | tuple | deque):
+        return ""
+    sample = [*islice(list.__iter__(value) if isinstance(value, list) else value, SAMPLE_ITEMS)]
+    if not all(map(_is_short_and_plain, sample)):  # so no code of the design runs, and it takes little time
+        return ""
+    counts = Counter(sample)
+    ((item, _),) = counts.most_common(1)
+    if 2 * len(counts) > len(sample):
+        return ""
+    return f"It has the same items again and again, such as {briefly(item)}."
+
+
+def _is_short_and_plain(item: object, depth: int = 3) -> bool:
+    """Return whether an item is a number, a text, or a small tuple of such."""
+    if type(item) is tuple:
+        return depth > 0 and len(item) < 10 and all(_is_short_and_plain(part, depth - 1) for part in item)
+    return item is None or type(item) in (int, float, bool, str, bytes)

@@ -1,0 +1,232 @@
+"""Data that multiplies gets a verdict with its line. Data that is only large or wasteful doesn't."""
+
+import ast
+import pickle
+
+import pytest
+
+from kvlab.course.engine import data_growth
+from kvlab.course.engine.data_growth import (
+    ALLOWANCE_BYTES,
+    BYTES_PER_WAIT,
+    BYTES_PER_WRITTEN_BYTE,
+    Growth,
+    GrowthMeter,
+    Site,
+)
+from kvlab.course.engine.growth_sites import MEASURE, add_growth_sites
+from kvlab.course.engine.run_checks import PartRunner
+from kvlab.course.mydb.step import mydb
+from kvlab.course.verdict import CheckOutcome
+from tests.mydb.edits import edited
+from tests.projects.runaway_slips import TUNED_ON, UNSEEN, growing_lines
+
+SITE = Site(7, "`dots`")
+
+
+class Cluster:
+    """A meter, with what it would get from a cluster."""
+
+    def __init__(self):
+        self.waits, self.runaways = 1000, []  # those of earlier clusters don't count
+        self.meter = GrowthMeter(lambda: self.waits, self.runaways.append)
+
+    def after_a_wait(self, value, site=SITE):
+        self.waits += 1
+        assert self.meter.measure(value, site) is value
+
+    def double(self, value, times, site=SITE):
+        for _ in range(times):
+            self.after_a_wait(value := value + value, site)
+
+
+def test_list_that_doubles_is_named_with_its_line_and_its_repeated_item():
+    cluster = Cluster()
+    cluster.double([("n1", 2)], 21)
+    assert not cluster.runaways
+    cluster.after_a_wait([("n1", 2)] * 2**22)
+    said = "`dots` has grown from 128 to 4,194,304 items. It has the same items again and again, such as"
+    assert cluster.runaways == [Growth(7, f"{said} ('n1', 2).")]
+
+
+@pytest.mark.parametrize(("waits", "written"), [(0, 0), (500, 0), (0, 9000)])
+def test_only_a_value_above_the_allowance_counts_as_work(waits, written):
+    cluster = Cluster()
+    cluster.double("x" * 500, 4)
+    cluster.waits += waits
+    cluster.meter.allow_write(written)
+    allowed = ALLOWANCE_BYTES + BYTES_PER_WAIT * (waits + 4) + BYTES_PER_WRITTEN_BYTE * written
+    cluster.meter.measure("x" * allowed, SITE)
+    assert cluster.meter.work_bytes == 0
+    cluster.meter.measure("x" * (allowed + 1), SITE)
+    assert cluster.meter.work_bytes == allowed + 1
+
+
+def test_large_table_that_is_built_without_an_await_is_no_work():
+    cluster = Cluster()
+    for length in range(1, 20):
+        cluster.meter.measure([0] * 2**length, SITE)
+    cluster.after_a_wait([0] * 2**19)
+    assert cluster.meter.work_bytes == 0
+
+
+def test_adding_in_place_costs_only_what_is_new():
+    cluster, site, text = Cluster(), Site(7, "`log`", is_in_place=True), "x" * 500
+    cluster.double(text, 7, site)
+    cluster.after_a_wait(text * 1000, site)
+    cluster.after_a_wait(text * 1001, site)
+    assert cluster.meter.work_bytes == len(text) * (1001 - 2**7)
+
+
+def test_packed_value_is_more_work_if_it_has_many_objects():
+    cluster = Cluster()
+    cluster.double(b"x" * 500, 4)
+    cluster.after_a_wait(packed := pickle.dumps([[] for _ in range(100_000)], 5))
+    assert cluster.meter.work_bytes == len(packed) + 100_001 * data_growth.OBJECT_WORK_BYTES
+
+
+def test_value_that_would_fill_the_memory_needs_no_await(monkeypatch):
+    monkeypatch.setattr(data_growth, "VALUE_BYTES_MAX", 5000)
+    cluster = Cluster()
+    for length in (5000, 5001):
+        cluster.meter.measure("x" * length, SITE)
+    assert cluster.runaways == [Growth(7, "`dots` has grown from 5,000 to 5,001 characters.")]
+
+
+def test_line_that_enlarges_a_list_is_blamed_and_not_those_that_copy_or_send_it():
+    cluster, dots = Cluster(), [*range(100)]
+    for _ in range(12):
+        cluster.after_a_wait(b"x" * 30 * len(dots), Site(1, "a message"))
+        cluster.after_a_wait([*dots, 0], Site(2, "`copy`"))
+        cluster.after_a_wait(dots := [*range(2 * len(dots))])
+    assert cluster.meter.runaway() == Growth(7, "`dots` has grown from 200 to 409,600 items.")
+    assert cluster.meter.repeating() is None
+
+
+def measured(source):
+    """Run this code, and return its variables, and the name and value at each of its sites."""
+    add_growth_sites(tree := ast.parse(source))
+    seen = []
+    names = {"a": [1], "d": {}, MEASURE: lambda value, site: seen.append((site[1], repr(value))) or value}
+    exec(compile(ast.fix_missing_locations(tree), "mine.py", "exec"), names)
+    return names, seen
+
+
+@pytest.mark.parametrize(
+    ("line", "sites"),
+    [
+        ("b = a + a", [("`b`", "[1, 1]")]),
+        ("len(a * 2)", [("`a * 2`", "[1, 1]")]),
+        ("a += a", [("`a`", "[1, 1]")]),
+        ("a *= 2", [("`a`", "[1, 1]")]),
+        ("a.extend(a)", [("`a`", "[1]")]),
+        ("d['k'] = (*a, *a)", [("`d['k']`", "(1, 1)"), ("`d`", "{}")]),
+        ("b = {**d, 1: 2}", [("`b`", "{1: 2}")]),
+        ("b = sum([a, a], [])", [("`b`", "[1, 1]")]),
+        ("b = f'{a[0]:>{1 + 1}}'", [("`b`", "' 1'")]),
+        ("b = [x for x in a]", [("`b`", "[1]")]),
+        (f"len(a + a{' + []' * 20})", None),
+        ("b = len(a) + 1; b += 1; c = [a, a]; [*e] = a; f = {1: 2}", []),
+        ("d['k'] = 0; d[a.pop() and 'k'] += len(a)", [("`d`", "{}"), ("`d`", "{'k': 0}")]),
+        ("match 1:\n case 1 + 2j: pass", []),
+        ("b: int | None = 1", []),
+    ],
+)
+def test_each_line_that_can_enlarge_a_value_measures_it(line, sites):
+    _, seen = measured(line)
+    assert seen == sites if sites is not None else seen[-1] == ("a value that this line builds", "[1, 1]")
+
+
+def test_long_chain_of_conditions_can_be_measured():
+    chain = "".join(f"elif len(a) == {number}: b = a + a\n" for number in range(300, 0, -1))
+    assert measured(f"if not a: pass\n{chain}")[0]["b"] == [1, 1]
+
+
+def first_failure(step, file):
+    """Return the result of the first part that fails, without the fuzzer, or None."""
+    runner = PartRunner(mydb(step), file, seed=1)
+    parts = [part for part in mydb(step).check_parts() if part.check and "fuzzer" not in part.check]
+    return next((result for result in map(runner.explained, parts) if not result.passed), None)
+
+
+@pytest.fixture
+def small_budget(monkeypatch):
+    """End each run ten times sooner."""
+    monkeypatch.setattr(data_growth, "WORK_BYTES", data_growth.WORK_BYTES // 10)
+    monkeypatch.setattr(data_growth, "BLAMED_WORK_BYTES", data_growth.BLAMED_WORK_BYTES // 10)
+
+
+NAMED = {
+    "two histories are joined": "`self.disk[key]`",
+    "a log takes each peer's log": "`self.disk.log`",
+    "a text has each route": "`self.route`",
+    "each rumor is passed on": "`self.rumors`",
+    "a saved value nests": "the value that it puts on the disk",
+    "a queue takes its own entries": "`self.queue`",
+    "the ring wraps around again": "`self.ring`",
+    "news of deaths is passed on": "`self.disk['deaths']`",
+}
+
+
+@pytest.mark.long
+@pytest.mark.usefixtures("small_budget")
+@pytest.mark.parametrize("name", NAMED)
+def test_verdict_names_the_milestone_the_value_and_the_line(name, tmp_path):
+    slip = (TUNED_ON | UNSEEN)[name]
+    result = first_failure(slip.step, file := slip.file_in(tmp_path))
+    (line,) = growing_lines(file)
+    found = result.failure.counterexample
+    assert found.headline.startswith(f"Your data keeps growing in line {line}: {NAMED[name]} has grown")
+    assert (result.outcome, bool(result.milestone)) == (CheckOutcome.ENDLESS, True)
+    assert (found.scenario, result.failure.scenario) == ("", ""), "a replay would fill the memory"
+
+
+@pytest.mark.long
+@pytest.mark.usefixtures("small_budget")
+def test_message_that_nests_is_named_at_the_line_that_sends_it(tmp_path):
+    failure = first_failure(7, UNSEEN["gossip nests the peer's tables"].file_in(tmp_path)).failure
+    assert failure.got.startswith("the message to `hear_tables` has grown")
+    assert failure.code.startswith("self.send(peer, self.hear_tables")
+
+
+@pytest.mark.long
+def test_check_that_fails_first_blames_the_value_that_runs_away(tmp_path, monkeypatch):
+    monkeypatch.setattr(data_growth, "BLAMED_WORK_BYTES", 1)
+    grows = (
+        "self.seen = self.seen + self.seen\n        assert len(self.seen) < 50_000\n        self.disk[key] = "
+    )
+    edits = {"self.disk[key] = ": grows, "    async def put": "    seen = [0]\n\n    async def put"}
+    assert first_failure(2, edited(2, edits, tmp_path)).failure.got.startswith("`self.seen` has grown")
+
+
+@pytest.mark.long
+@pytest.mark.usefixtures("small_budget")
+def test_data_that_multiplies_in_a_random_run_gets_the_same_verdict(tmp_path):
+    file = TUNED_ON["two histories are joined"].file_in(tmp_path)
+    fuzzing = [part for part in mydb(2).check_parts() if "fuzzer" in part.check]
+    result = PartRunner(mydb(2), file, seed=1).explained(fuzzing[0])
+    assert [result.failure.line] == growing_lines(file)
+    assert result.failure.counterexample.violation.is_growing
+
+
+@pytest.mark.long
+def test_flood_names_the_queue_that_it_sends(tmp_path):
+    file = TUNED_ON["an outbox keeps what it has sent"].file_in(tmp_path)
+    runner = PartRunner(mydb(2), file, seed=1)
+    said = next(one for one in map(runner.run, mydb(2).check_parts()) if not one.passed).failure.got
+    assert f"was stopped. In line {growing_lines(file)[0]}, `self.outbox` has grown" in said
+
+
+KEEPS_ALL = "    async def keep_all(self, versions):\n"
+WASTEFUL = {
+    "a text with each message": 'self.log = getattr(self, "log", "") + f"{self.now()} {versions}"',
+    "a copy of a list for each message": 'self.seen = getattr(self, "seen", []) + [*versions.items()]',
+    "a large table for each message": "self.table = [0] * 500_000",
+}
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("name", WASTEFUL)
+def test_wasteful_file_passes(name, tmp_path):
+    edits = {KEEPS_ALL: f"{KEEPS_ALL}        {WASTEFUL[name]}\n"}
+    assert first_failure(2, edited(2, edits, tmp_path)) is None
