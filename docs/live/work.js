@@ -1,6 +1,6 @@
 // What the reader did in the exercises. It's kept in this browser: for each chapter its work and its earlier versions,
 // and one entry for the progress.
-import { ABOUT, CASES, EXAMPLES, MYDB_STEPS, PROJECTS, UNFINISHED } from "./chapters.js";
+import { ABOUT, CASES, EXAMPLES, MYDB_STEPS, PROJECTS, SPLIT_FROM, UNFINISHED } from "./chapters.js";
 
 const PROGRESS = "kvlab-progress", REPLACED = "kvlab-replaced";
 const entry = (chapter) => `kvlab-exercise-${chapter}`;
@@ -128,7 +128,14 @@ function tipsIn(text) {
   return seen;
 }
 
-export const tipsSeen = (key) => tipsIn(noteOf(key, "hint"));
+/** Return those counts for a step of mydb. A milestone without one has that of the milestone that it was split from. */
+export function tipsSeen(key) {
+  const seen = tipsIn(noteOf(key, "hint"));
+  for (const [name, whole] of Object.entries(SPLIT_FROM)) {
+    if (whole in seen) seen[name] ??= seen[whole];
+  }
+  return seen;
+}
 
 /** Add such a note to the tips that the reader has seen in a step of mydb. */
 export function noteTips(key, text) {

@@ -68,6 +68,13 @@ OPTIONAL_STEPS = tuple(step.name for step in STEPS if step.is_optional)
 SOLUTION_NAMES = ("chapter_0", *(step.solution for step in STEPS))
 """Our file after each step, by the step's number. Number 0 is the empty class."""
 
+SPLIT_FROM = {
+    "outlives_a_clock_jump": "keeps_both_writes",
+    "replaces_a_value_after_a_read": "replaces_what_was_read",
+    "takes_turns_at_one_server": "replaces_only_his_own_write",
+}
+"""The milestones that were the first part of another one up to 0.10.0. Each inherits its count of tips."""
+
 
 def step_of_file(path: Path | str) -> StepEntry | None:
     """Return the step that a file such as mydb_5.py is named after, or None for any other design."""

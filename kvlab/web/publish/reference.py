@@ -22,7 +22,7 @@ from kvlab.course.catalog import our_cases, our_projects
 from kvlab.course.chapters import chapters
 from kvlab.course.engine import data_growth
 from kvlab.course.engine.requirements import STRETCHES
-from kvlab.course.mydb.registry import MYDB, SOLUTION_NAMES, STEPS
+from kvlab.course.mydb.registry import MYDB, SOLUTION_NAMES, SPLIT_FROM, STEPS
 from kvlab.course.mydb.step import STEP_BUDGET
 from kvlab.debugger import recorded_run
 from kvlab.design import node_host, rpc, tasks
@@ -559,6 +559,7 @@ def chapters_script() -> Iterator[str]:
     yield f"export const ABOUT_OPTIONAL = {json.dumps(optional)}; // from kvlab/course/mydb/registry.py"
     yield "export const OPTIONAL_STEPS = Object.keys(ABOUT_OPTIONAL); // the finale's steps, in their order"
     yield "export const MYDB_STEPS = [...MYDB, ...OPTIONAL_STEPS]; // all files of the reader's database"
+    yield f"export const SPLIT_FROM = {json.dumps(SPLIT_FROM)}; // from kvlab/course/mydb/registry.py"
 
 
 def letter(name: str) -> Iterator[str]:
