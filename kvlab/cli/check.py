@@ -31,7 +31,7 @@ from kvlab.course.runner.child_process import check_piece
 from kvlab.course.runner.job import Caching, CheckOptions
 from kvlab.course.runner.watcher import interactive_options
 from kvlab.course.verdict import Verdict
-from kvlab.course.verdict_text import ROWS, Layout, Line, about_cap, rows_of_prints, verdict_lines
+from kvlab.course.verdict_text import ROWS, Layout, Line, rows_of_prints, verdict_lines
 from kvlab.errors import KvlabError, UserError
 from kvlab.explain.text.report import TO_PLAY, report_size
 from kvlab.script.debugger import KEYS, Quit
@@ -152,14 +152,11 @@ def check_command(
                 file.write_text(formatted([verdict]), encoding="utf-8")
     if as_json:
         click.echo(verdict_json.as_json(verdict))
+    elif _text_of(path) == checked_text:
+        show_lines(_with_the_way_on(lines_of(verdict), of, verdict, progress))
     else:
-        if of.is_design and not whole and (cap := about_cap(verdict)):
-            say(f"{cap}\n")  # above the report, which needs all rows of the screen
-        if _text_of(path) == checked_text:
-            show_lines(_with_the_way_on(lines_of(verdict), of, verdict, progress))
-        else:
-            show_lines(lines_of(verdict))
-            say(f"\n{path.name} has changed during this check, so this result is old. Check it again.")
+        show_lines(lines_of(verdict))
+        say(f"\n{path.name} has changed during this check, so this result is old. Check it again.")
     for sentence in of_the_starter:
         say(sentence, err=as_json)
     with _saving(unsaved):

@@ -16,7 +16,7 @@ import msgspec
 
 from kvlab.course.catalog import label
 from kvlab.course.chapters import chapter
-from kvlab.course.design_exercise import UNLESS_TURNED_OFF, describe_cap
+from kvlab.course.design_exercise import UNLESS_TURNED_OFF
 from kvlab.course.engine.counterexample_text import counterexample_lines, in_color, lines_before_the_trace
 from kvlab.course.engine.measurement_text import in_words, measurement_lines
 from kvlab.course.engine.status_text import about_hotspot
@@ -265,17 +265,10 @@ def _notes(verdict: Verdict, explained: int, whole: bool, folded: bool, columns:
 
 
 def about_cap(verdict: Verdict) -> str:
-    """Say that a failed main check costs more than its own point, or return ""."""
-    if verdict.like_starter or verdict.has_cap is False:
+    """Say that a failed main check costs more than its own point. Return "" unless the points are counted."""
+    if verdict.like_starter or verdict.stopped_early or verdict.score == verdict.count:
         return ""
     fails = "A check of the main idea fails, so as homework, this gets"
-    if verdict.stopped_early:
-        has_all_checks = len(verdict.checks) == verdict.points
-        is_main = any(check.failure and check.found_mistake for check in verdict.missed_idea)
-        is_news = is_main and not milestone_text.shows_task(verdict)
-        return f"{fails} {describe_cap(verdict.points)}." if has_all_checks and is_news else ""
-    if verdict.score == verdict.count:
-        return ""
     points = "1 point" if verdict.score == 1 else f"{verdict.score} points"
     unless = "" if verdict.has_cap else f", {UNLESS_TURNED_OFF}"
     return f"{fails} {points}{unless}. Start with: {verdict.missed_idea[0].rule}"

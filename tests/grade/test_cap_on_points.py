@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from kvlab.cli import main
 from kvlab.course.catalog import find_exercise
 from kvlab.course.mydb.step import mydb
-from kvlab.course.verdict import Check, CheckOutcome, Failure, MilestoneProgress, MilestoneResult
+from kvlab.course.verdict import Check, CheckOutcome, Failure
 from kvlab.course.verdict_text import about_cap
 from kvlab.grade import batch, one_submission
 from kvlab.web.publish import reference
@@ -73,11 +73,10 @@ def test_task_without_a_main_check_names_no_cap():
 
 
 @pytest.mark.long
-def test_site_names_the_cap_in_the_task_and_in_each_milestone_of_a_main_check():
+def test_site_names_the_cap_in_the_whole_task_and_in_no_milestone():
     page = task_for_page(mydb(5))
     assert AT_MOST in page["task"]
-    for milestone in page["milestones"]:
-        assert (AT_MOST in milestone["html"]) == (milestone["check"] in mydb(5).idea)
+    assert not any("points" in milestone["html"] for milestone in page["milestones"])
     assert UNLESS in "".join(reference.letter("too-big"))
 
 
@@ -90,7 +89,8 @@ def test_site_names_the_cap_below_the_failure_of_a_piece():
     ("found", "words"),
     [
         (verdict(), f"3 points, {UNLESS}. Start with: Rule 1."),
-        (verdict("+x------"), AT_MOST),
+        (verdict("+x------"), ""),  # the points aren't counted
+        (replace(verdict(), has_cap=False), ""),
         (verdict("++x-----"), ""),
         (verdict("x-------"), ""),
         (verdict("+x-"), ""),  # --only
@@ -103,24 +103,16 @@ def test_verdict_names_the_cap_if_it_can_cost_points(found, words):
     assert words in about_cap(found) if words else about_cap(found) == ""
 
 
-@pytest.mark.parametrize("is_begun", [True, False])
-def test_milestone_that_you_have_not_begun_brings_no_warning(is_begun):
-    current = MilestoneResult(name="one", rule="Rule 1.", check="1", outcome=CheckOutcome.FAILED)
-    assert (
-        bool(
-            about_cap(replace(verdict("+x------"), progress=MilestoneProgress((current,), is_begun=is_begun)))
-        )
-        is is_begun
-    )
-
-
 @pytest.mark.processes
-def test_check_that_stops_at_a_main_check_names_the_cap(tmp_path, monkeypatch):
+def test_check_names_the_cap_only_if_it_counts_the_points(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     wrong = mydb(5).solution_file.read_text(encoding="utf-8").replace("max(answers", "min(answers")
     (tmp_path / "mine.py").write_text(wrong, encoding="utf-8")
-    done = CliRunner().invoke(main, ["check", "mydb-5", "--piece", "mine.py"])
-    assert in_one_line(done.output).count(AT_MOST) == 1
+    first, whole = (
+        CliRunner().invoke(main, ["check", "mydb-5", "--piece", "mine.py", *flags])
+        for flags in ([], ["--all"])
+    )
+    assert [in_one_line(done.output).count("as homework") for done in (first, whole)] == [0, 1]
 
 
 # -- in a class ----------------------------------------------------------------------------------

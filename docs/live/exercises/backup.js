@@ -1,7 +1,7 @@
 // "Download my work": a zip with all that the reader wrote, laid out as a workspace. And why they need one.
 import { ABOUT_OPTIONAL, CASES, MYDB, MYDB_STEPS, OPTIONAL_STEPS, PROJECTS } from "../chapters.js";
 import { ownFile } from "../mydb.js";
-import { CHAPTERS, DESIGNS, designOf, earlier, kept, progress } from "../work.js";
+import { CHAPTERS, DESIGNS, designOf, EXERCISES, earlier, hasChangedSincePass, isDone, kept, progress } from "../work.js";
 import { zip } from "./zip.js";
 
 const TITLE = "# Your progress in kvlab's chapters. `kvlab progress` shows it. You can edit this file.";
@@ -10,14 +10,22 @@ const TITLE = "# Your progress in kvlab's chapters. `kvlab progress` shows it. Y
 const ALWAYS = "Your work is only in this browser. It's gone if you clear the browser's data, or close a private window.";
 const UNLESS_PERSISTENT = "The browser may also delete it when your disk gets full.";
 const IN_WEBKIT = "Safari, and other browsers on an iPhone or iPad, may delete it after seven days without a visit.";
+const CAP =
+  "Not all of your files have passed. A file that fails a main check gets less than half of the points, unless your teacher has turned that rule off.";
+
+/** Return whether the reader has a text here that is more than a copy of ours. */
+function hasOwnCode(key) {
+  const work = kept(key);
+  return MYDB_STEPS.includes(key) ? Boolean(ownFile(MYDB_STEPS.indexOf(key) + 1)) : work.text !== undefined && !work.isExample;
+}
 
 /** Return the reader's files, by their paths in a workspace. */
 function files() {
   const found = { "kvlab.txt": [TITLE, ...format(), ...progress(), ""].join("\n") };
   /** Add a text, and its earlier versions as a workspace names them: ring.py, ring.1.bak, ring.2.bak. */
   function add(key, field, path) {
-    const work = kept(key), isOnlyACopy = MYDB_STEPS.includes(key) ? !ownFile(MYDB_STEPS.indexOf(key) + 1) : work.isExample;
-    if (work[field] !== undefined && !isOnlyACopy) found[path] = work[field];
+    const work = kept(key);
+    if (field === "text" ? hasOwnCode(key) : work[field] !== undefined && !work.isExample) found[path] = work[field];
     const versions = earlier(key).filter((version) => version.field === field);
     for (const [before, { text }] of versions.entries()) found[path.replace(/\w+$/, `${before + 1}.bak`)] = text;
   }
@@ -51,7 +59,9 @@ export function downloadWork() {
   link.download = "kvlab-work.zip";
   link.click();
   URL.revokeObjectURL(link.href);
-  return "Is it homework? Hand in kvlab-work.zip. To go on in a terminal: kvlab init --from kvlab-work.zip ~/kv";
+  const isUnfinished = (key) => hasOwnCode(key) && (!isDone(key, "build") || hasChangedSincePass(key));
+  const cap = EXERCISES.some(isUnfinished) ? ` ${CAP}` : "";
+  return `Is it homework? Hand in kvlab-work.zip.${cap} To go on in a terminal: kvlab init --from kvlab-work.zip ~/kv`;
 }
 
 /** Return an element that says when this browser may delete the reader's work. */

@@ -9,7 +9,7 @@ from typing import Any
 
 from markdown_it import MarkdownIt
 
-from kvlab.course.design_exercise import DesignExercise, describe_cap
+from kvlab.course.design_exercise import DesignExercise
 from kvlab.course.exercise_interface import Milestone
 from kvlab.course.mydb.milestone_text import OPTIONAL
 
@@ -30,9 +30,6 @@ def task_for_page(task: DesignExercise) -> dict[str, Any]:
 def _milestone(task: DesignExercise, milestone: Milestone) -> dict[str, Any]:
     number = task.milestones.index(milestone) + 1
     html = _html(f"**{milestone.rule}**") + _example(milestone.example) + _html(milestone.api)
-    if milestone.check in task.idea:  # the site never counts the points
-        cap = f"Is it homework? Then without this milestone, you get {describe_cap(task.points)}."
-        html += f"<p><small>{cap}</small></p>"
     return {
         "name": milestone.name,
         "check": milestone.check,
