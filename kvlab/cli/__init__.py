@@ -29,7 +29,8 @@ COMMANDS = {
     "init": ("cli.workspace_commands", "Create a workspace: a folder for your code."),
     "watch": ("cli.watch", "Check your code each time you save it."),
     "check": ("cli.check", "Run the checks of an exercise on your code."),
-    "hint": ("cli.workspace_commands", "Show the next tip for a chapter."),
+    "hint": ("cli.progress.hint", "Show the next tip for a chapter."),
+    "milestones": ("cli.progress.milestones", "List the milestones that you have reached, or show one."),
     "reset": ("cli.workspace_commands", "Start an exercise again, and keep a backup of your code."),
     "solution": ("cli.workspace_commands", "Show our solution for an exercise."),
     "progress": ("cli.progress.command", "Show your progress and your next step."),
@@ -46,7 +47,7 @@ COMMANDS = {
 GROUPS = {
     "For everyone": ("lab", "serve", "up", "stages", "diff", "scorecard", "doctor", "completion"),
     "For students": (
-        *("init", "watch", "check", "hint", "predict"),
+        *("init", "watch", "check", "hint", "milestones", "predict"),
         *("break", "measure", "progress", "solution", "reset"),
     ),
     "For designers": ("new", "fuzz", "run", "replay"),

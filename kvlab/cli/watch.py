@@ -16,16 +16,19 @@ from msgspec.structs import replace
 from kvlab.cli.check import saved_failure, way_to_the_board
 from kvlab.cli.progress.choose_track import ask_once
 from kvlab.cli.progress.find_workspace import offer_a_workspace, reader_in, your_workspace
+from kvlab.cli.progress.hint import show_fitting_hint, show_hint
+from kvlab.cli.progress.milestones import choose_milestone
 from kvlab.cli.progress.next_step import after_pass, way_lines
 from kvlab.cli.progress.start_mydb import origin_and_choice
 from kvlab.cli.terminal import check_status, keyboard
 from kvlab.cli.terminal.output import no_piece, say, show_lines
-from kvlab.cli.workspace_commands import show_fitting_hint, show_hint, solution_command
+from kvlab.cli.workspace_commands import solution_command
 from kvlab.course.catalog import find_exercise
 from kvlab.course.curriculum import PIECE_SECTION, TRACK, Step, Stop, Way, stop_of, stop_of_code
 from kvlab.course.design_exercise import LETTER
 from kvlab.course.exercise_interface import Exercise
-from kvlab.course.mydb.milestone_text import current_milestone, shows_task, task_lines
+from kvlab.course.mydb.milestone_text import current_milestone, shows_task, task_lines, tasks_beside_report
+from kvlab.course.mydb.tips import tips_for
 from kvlab.course.progress import current_exercise, starting_file
 from kvlab.course.runner.job import Caching
 from kvlab.course.runner.watcher import LOOK_S, PieceWatcher
@@ -35,6 +38,7 @@ from kvlab.course.workspace import Workspace
 from kvlab.errors import listed
 from kvlab.explain.text.report import report_size
 from kvlab.lab.progress.reader_progress import Reader
+from kvlab.text.textfile import read_text
 from kvlab.text.wrapping import WIDTH_MAX, short_path, width, with_command, wrapped
 
 REPORT_ROWS = 27
@@ -92,12 +96,17 @@ class Progress(msgspec.Struct, frozen=True):
             keys["a"] = "all" if self.chapter.milestones else "show all failures"
         return {**keys, "q": "quit"}
 
+    @property
+    def unlisted_keys(self) -> list[str]:
+        """Return the keys that work now, although the last line may have no room for them."""
+        return ["\n", "w", *(["m"] if self.chapter.milestones else [])]
+
     def _milestone_keys(self) -> dict[str, str]:
         milestone, first = current_milestone(self.verdict), self.verdict.first
         if milestone is None or first is None:
             return {}
         if not shows_task(self.verdict):
-            return {"e": "example", "h": "tip"} if milestone.example else {"h": "tip"}
+            return {"e": "example", "h": "tip"} if tasks_beside_report(self.verdict) else {"h": "tip"}
         return {"w": "why", "h": "tip"} if first.found_mistake else {"h": "tip"}
 
     def screen(
@@ -302,7 +311,7 @@ def _watch(watcher: PieceWatcher) -> Stop | None:
             say("That key does nothing here. Switch your keyboard to Latin letters, and try again.")
         elif missing:
             missing = key != "\n"  # Enter looks again
-        elif now is None or key not in ("\n", "w", *now.keys):
+        elif now is None or key not in (*now.unlisted_keys, *now.keys):
             continue
         elif key in ("n", "S") and now.way is not None:
             return now.way.on if key == "n" else now.way.skip
@@ -315,6 +324,8 @@ def _watch(watcher: PieceWatcher) -> Stop | None:
             from kvlab.cli.terminal.pager import show_markdown  # a check doesn't wait for rich
 
             show_markdown(task)
+            if now.chapter.milestones:
+                say("\nPress m to open a milestone that you have reached.")
             show_lines([("", ""), now.keys_line])
         elif key == "w":
             begun = replace(now.verdict.progress, is_begun=True)
@@ -331,12 +342,15 @@ def _watch(watcher: PieceWatcher) -> Stop | None:
 
 
 def _show_text(key: str, mine: Workspace, now: Progress) -> None:
-    """Show the milestone's example, a tip or our solution."""
+    """Show the milestone's example, an earlier milestone, a tip or our solution."""
     of, milestone = now.chapter, current_milestone(now.verdict)
-    if key == "e" and milestone:
-        show_lines([("", ""), *task_lines(milestone, "Milestone", width())])
+    if key == "e":
+        for label, task in tasks_beside_report(now.verdict):
+            show_lines([("", ""), *task_lines(task, label, width())])
+    elif key == "m":
+        choose_milestone(mine, of)
     elif key == "h" and milestone:
-        show_hint(mine, of, of.milestone_hints(milestone.name), milestone, key=key)
+        show_hint(mine, of, tips_for(now.verdict, read_text(mine.piece(of))), key=key)
     elif key == "h":
         show_fitting_hint(mine, of, key=key)
     else:

@@ -1,4 +1,4 @@
-"""`kvlab init`, `new`, `hint`, `reset` and `solution`: manage the files that you work on."""
+"""`kvlab init`, `new`, `reset` and `solution`: manage the files that you work on."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import contextlib
 import shlex
 import shutil
 import sys
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 
 import click
@@ -15,23 +15,18 @@ from kvlab.cli.options import FOLDER
 from kvlab.cli.progress.choose_track import choose, track_option
 from kvlab.cli.progress.find_workspace import your_workspace
 from kvlab.cli.progress.next_step import way_lines
-from kvlab.cli.progress.start_mydb import opened, origin_and_choice
-from kvlab.cli.terminal.check_status import showing_progress
+from kvlab.cli.progress.start_mydb import origin_and_choice
 from kvlab.cli.terminal.output import no_piece, say, show_lines
 from kvlab.course import workspace
 from kvlab.course.catalog import exercises, find_exercise, missing_feature_error
 from kvlab.course.chapters import chapters
 from kvlab.course.curriculum import Step, Stop, Track
-from kvlab.course.exercise_interface import Exercise, ExerciseHint, Milestone
-from kvlab.course.mydb.milestone_text import task_lines
 from kvlab.course.mydb.registry import SOLUTION_NAMES
 from kvlab.course.progress import current_exercise, starting_file, user_state
 from kvlab.course.progress.file import PROGRESS
 from kvlab.course.projects.project import find
 from kvlab.course.projects.registry import CASES, PROJECTS
 from kvlab.course.projects.starters import copied
-from kvlab.course.runner.child_process import check_piece
-from kvlab.course.runner.watcher import interactive_options
 from kvlab.course.workspace import Workspace
 from kvlab.course.workspace_zip import unpack
 from kvlab.design.examples import CHAPTERS, DAYS, EXAMPLES, UNFINISHED, day_text, example
@@ -134,76 +129,6 @@ def _python() -> str:
     """Return what to type for the Python that has kvlab. On a shared server, python3 is often another one."""
     known = shutil.which("python3")
     return "python3" if known and Path(known).parent == Path(sys.executable).parent else sys.executable
-
-
-@click.command("hint")
-@click.argument("chapter", required=False, callback=no_piece)
-@click.option("--again", is_flag=True, help="Show only the tips that you have already seen.")
-def hint_command(chapter: str | None, again: bool) -> None:
-    """Show the next tip for CHAPTER or a project. The last tips reveal nearly the whole solution.
-
-    For a chapter of your database, such as mydb-5, the tips are about your current milestone.
-    """
-    mine = your_workspace()
-    show_fitting_hint(mine, opened(mine, chapter), again=again)
-
-
-def show_fitting_hint(mine: Workspace, of: Exercise, *, again: bool = False, key: str = "") -> None:
-    """Show a tip for the file as it is now. `key`: the one that has asked for it. Raises UserError."""
-    if not of.hints:
-        raise UserError(f"{of.label} has no tips. `kvlab check {of.key}` shows a run that goes wrong")
-    show_hint(mine, of, *_fitting_hints(mine, of), again=again, key=key)
-
-
-def show_hint(
-    mine: Workspace,
-    of: Exercise,
-    known: Sequence[ExerciseHint],
-    milestone: Milestone | None,
-    *,
-    again: bool = False,
-    key: str = "",
-) -> None:
-    """Show one more of these tips, which may be a milestone's. `again`: show those that you've seen."""
-    had = min(mine.hints_seen(of.key, milestone), len(known))
-    if had and milestone is not None and milestone.name not in mine.tips_seen(of.key):
-        mine.note_hints(of.key, had, milestone)
-        again = True  # the count is that of its check, so you haven't read these yet
-    upto = had if again else min(had + 1, len(known))
-    if again and not had:
-        about = "this milestone" if milestone else of.label
-        raise UserError(f"you haven't seen a tip for {about} yet. Type `kvlab hint {of.key}`")
-    if milestone is not None and key:  # `watch` has a key for the example
-        say(f"\nMilestone: {milestone.rule}\n")
-    elif milestone is not None:
-        show_lines([*task_lines(milestone, "Milestone", width()), ("", "")])
-    for number, hint in enumerate(known[:upto], start=1):
-        if again or number == upto:
-            click.echo(click.style(f"Tip {number} of {len(known)}: {hint.title}", bold=True))
-            click.echo(f"\n{rewrapped(hint.text)}\n")
-    if upto > had:
-        mine.note_hints(of.key, upto, milestone)
-    if upto < len(known):
-        say(f"Press {key} for the next one." if key else f"`kvlab hint {of.key}` shows the next one.")
-    elif of.solution_file is None:
-        say("That was the last tip.")
-    else:
-        give_up = "" if (of.key, "build") in mine.noted() else " --give-up"
-        say(f"That was the last tip. `kvlab solution {of.key}{give_up}` shows our solution.")
-
-
-def _fitting_hints(mine: Workspace, of: Exercise) -> tuple[Sequence[ExerciseHint], Milestone | None]:
-    """Check the file to find the part that you're stuck in. For mydb, also return the milestone."""
-    from kvlab.course.runner import choose_hint  # slow to import
-
-    if of.milestones:
-        with showing_progress(of) as report:
-            verdict = check_piece(of, mine.piece(of), interactive_options(mine, of), report=report)
-        milestone = choose_hint.milestone_to_help_with(verdict)
-        return of.milestone_hints(milestone.name), milestone
-    if choose_hint.has_hints_by_part(of) and mine.has_begun(of):
-        return choose_hint.hints_for(of, check_piece(of, mine.piece(of))), None
-    return of.hints, None
 
 
 @click.command("reset")

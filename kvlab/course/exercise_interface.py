@@ -41,6 +41,8 @@ class Milestone(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """The functions that the last tip shows, if our file needs no change for this milestone."""
     until: float = 0
     """The last step that checks it, if a later one covers it better or gives it up. 0: as its check."""
+    pitfall: bool = False
+    """It's easy to get wrong. A reader who skips it is offered a question, from one of its situations."""
 
 
 class Break(msgspec.Struct, frozen=True, forbid_unknown_fields=True):

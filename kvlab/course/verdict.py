@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from enum import IntEnum, StrEnum
 from typing import Literal, TypeAlias
 
 import msgspec
+from msgspec.structs import replace
 
 from kvlab.explain.counterexample import Counterexample
 from kvlab.explain.no_steps import NONE_FOUND
@@ -185,7 +186,14 @@ class Checkpoint(msgspec.Struct, frozen=True):
     text: str = ""
     has_later_work: bool = False
     """The text may already have work on the next milestone."""
-    format: Literal[1] = 1
+    skipped: tuple[str, ...] = ()
+    """The last of `passed`, if they passed before they were ever the reader's task."""
+    format: Literal[1, 2] = 2
+    """Format 1 had no `skipped`."""
+
+    def place_in(self, names: Sequence[str]) -> int:
+        """Return the index in `names`, a step's milestones, of the one after the last that has passed."""
+        return max((number for number, name in enumerate(names, start=1) if name in self.passed), default=0)
 
     @property
     def passing_text(self) -> str:
@@ -196,7 +204,7 @@ class Checkpoint(msgspec.Struct, frozen=True):
     def from_json(cls, stored: bytes | str) -> Checkpoint:
         """Decode a checkpoint. Return an empty one if the JSON is damaged, or from a newer kvlab."""
         try:
-            return msgspec.json.decode(stored, type=cls)
+            return replace(msgspec.json.decode(stored, type=cls), format=2)
         except (msgspec.DecodeError, UnicodeError):
             return cls()
 
@@ -217,6 +225,8 @@ class MilestoneProgress(msgspec.Struct, frozen=True):
     """The one to keep from now on, if the checks were given one."""
     is_begun: bool = True
     """False: the code hasn't changed since the current milestone came up. So its failure is no news."""
+    skipped: tuple[str, ...] = ()
+    """Those of the checkpoint, as long as the code hasn't changed since."""
 
     @property
     def current(self) -> MilestoneResult | None:
@@ -232,6 +242,16 @@ class MilestoneProgress(msgspec.Struct, frozen=True):
     def has_regressed(self) -> bool:
         """Return whether the first milestone that doesn't pass has passed in an earlier run."""
         return bool(self.current and self.checkpoint and self.current.name in self.checkpoint.passed)
+
+    @property
+    def place(self) -> int:
+        """Return the index of the milestone that the reader works on, or their count if all have passed.
+
+        That's `reached`, unless an earlier milestone fails again.
+        """
+        if self.checkpoint is None or not self.has_regressed:
+            return self.reached
+        return self.checkpoint.place_in([milestone.name for milestone in self.milestones])
 
 
 class BaseVerdict(msgspec.Struct, frozen=True, tag=True):

@@ -13,6 +13,7 @@ from difflib import SequenceMatcher
 from itertools import takewhile
 
 import msgspec
+from msgspec.structs import replace
 
 from kvlab.course.catalog import label
 from kvlab.course.chapters import chapter
@@ -67,6 +68,11 @@ def colored(text: str, color: str = "") -> list[Line]:
     return [(line, color) for line in text.splitlines()]
 
 
+def _wrap_all(paragraphs: Sequence[Line], columns: int) -> list[Line]:
+    """Wrap each of these paragraphs, and keep its color."""
+    return [line for text, color in paragraphs for line in colored(wrapped(text, columns=columns), color)]
+
+
 class Layout(msgspec.Struct, frozen=True, kw_only=True):
     """How much of a verdict to show, and the room for it."""
 
@@ -114,14 +120,17 @@ def verdict_lines(
         command = with_command("again    ", again, columns) if again else ""
         return [*lines, ("", ""), *colored(command)]
     if isinstance(verdict, DesignVerdict) and verdict.first is not None and not whole:
-        return _first_failure_of_a_design(verdict, title, again, report_columns, rows, tracing=tracing)
+        layout = replace(layout, report_columns=report_columns)
+        return _first_failure_of_a_design(verdict, title, again, layout, tracing=tracing)
     if verdict.progress.current is not None and verdict.first is not None:
-        where = (
-            milestone_text.REGRESSED
-            if verdict.progress.has_regressed
-            else f"You are at milestone {verdict.progress.reached + 1}"
-        )
-        lines += [*colored(wrapped(f"{where}: {verdict.progress.current.rule}", columns=columns)), ("", "")]
+        where = [
+            (f"You are at milestone {verdict.progress.reached + 1}: {verdict.progress.current.rule}", "")
+        ]
+        if verdict.progress.has_regressed:
+            where = milestone_text.regression_paragraphs(verdict, with_rule=True)
+        lines += [*_wrap_all(where, columns), ("", "")]
+    elif skipped := [*milestone_text.skipped_lines(verdict, columns, 0 if folded else None)]:
+        lines += [*skipped, ("", "")]
     if folded:
         listing = again if verdict.passed else f"{again} --all"
         lines.append((f"  {listing} lists all {len(verdict.checks)} checks", ""))
@@ -167,10 +176,10 @@ def _heading(check: Check, columns: int) -> list[Line]:
 
 
 def _first_failure_of_a_design(
-    verdict: Verdict, title: str, again: str, columns: int, rows: int, *, tracing: bool
+    verdict: Verdict, title: str, again: str, layout: Layout, *, tracing: bool
 ) -> list[Line]:
     """The prints stand above the report, so that its rows are the last ones on the screen."""
-    check = verdict.first
+    check, columns, rows = verdict.first, layout.report_columns, layout.rows
     assert check is not None
     assert check.failure is not None
     found, room = check.failure.counterexample, min(columns, COLUMNS)
@@ -181,9 +190,9 @@ def _first_failure_of_a_design(
     heading = [(f"{title}{' ' * gap}{state}", "")] if gap > 1 else [(title, ""), (state, "")]
     slow = colored(wrapped(about_hotspot(verdict.hotspot), columns=room), "yellow") if verdict.hotspot else []
     if milestone_text.shows_task(verdict):
-        return [*prints, *heading, *milestone_text.next_lines(verdict, room), *slow]
-    above = wrapped(milestone_text.report_heading(verdict), columns=room)
-    heading += colored(above, "yellow" if verdict.progress.has_regressed else "")
+        for_task = rows - len(heading) - len(slow) if layout.folded else None
+        return [*prints, *heading, *milestone_text.next_lines(verdict, room, for_task), *slow]
+    heading += _wrap_all(milestone_text.report_heading(verdict), room)
     if found is None:
         return [*heading, ("", ""), *failure_lines(check, "", verdict.seed, columns)]
     if tracing:

@@ -7,7 +7,9 @@ from typing import Any
 
 import msgspec
 
+from kvlab.course.exercise_interface import Milestone
 from kvlab.course.mydb import milestone_text
+from kvlab.course.mydb.tips import CHANGES_TITLE, changes_since_pass, milestone_for_tips
 from kvlab.course.verdict import CheckOutcome, Verdict
 
 
@@ -19,9 +21,15 @@ def milestone_view(verdict: Verdict, text: str) -> dict[str, Any]:
     squares = [{"rule": one.rule, "outcome": one.outcome.value} for one in milestone_text.required(verdict)]
     if is_next:
         squares[verdict.progress.reached]["outcome"] = CheckOutcome.TO_DO.value
+    changes, solved = changes_since_pass(verdict, text), milestone_text.last_solved(verdict)
     marks_lines = checkpoint.passing_text and not (verdict.passed or is_next)
     milestone = {
         "reached": verdict.progress.reached,
+        "place": verdict.progress.place,
+        "solved": solved and solved.rule,
+        "skipped": _skipped_view(verdict),
+        "tipsOf": _name_of(milestone_for_tips(verdict)),
+        "changes": changes and {"title": CHANGES_TITLE, "words": changes.words, "diff": changes.diff},
         "isNext": is_next,
         "soFar": milestone_text.failure_summary(verdict.first or optional),
         "measurement": msgspec.to_builtins(optional and optional.measurement),
@@ -48,4 +56,17 @@ def _said(verdict: Verdict) -> str:
             return said
         return f"{said}. The optional one {'passes too' if verdict.progress.optional.passed else 'is left'}"
     position = milestone_text.position(verdict)
+    if milestone_text.kept_milestone(verdict):
+        return f"{position}. It has passed before. {milestone_text.kept_place(verdict)}"
     return f"{position}. It has passed before" if verdict.progress.has_regressed else position
+
+
+def _skipped_view(verdict: Verdict) -> dict[str, Any] | None:
+    if not (skipped := milestone_text.skipped_milestones(verdict)):
+        return None
+    rules = [{"number": number, "rule": milestone.rule} for number, milestone in skipped.items()]
+    return {"heading": milestone_text.skipped_heading(len(skipped)), "rules": rules}
+
+
+def _name_of(milestone: Milestone | None) -> str:
+    return milestone.name if milestone else ""

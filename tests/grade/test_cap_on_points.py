@@ -76,7 +76,7 @@ def test_task_without_a_main_check_names_no_cap():
 def test_site_names_the_cap_in_the_whole_task_and_in_no_milestone():
     page = task_for_page(mydb(5))
     assert AT_MOST in page["task"]
-    assert not any("points" in milestone["html"] for milestone in page["milestones"])
+    assert not any("points" in milestone["notes"] for milestone in page["milestones"])
     assert UNLESS in "".join(reference.letter("too-big"))
 
 

@@ -3,22 +3,28 @@
 import json
 from functools import partial
 
+import msgspec
 import pytest
 from click.testing import CliRunner
 from msgspec.structs import replace
 
 from kvlab.cli import main
+from kvlab.cli.progress.milestones import choose_milestone
+from kvlab.cli.terminal import keyboard
 from kvlab.course import workspace
 from kvlab.course.mydb import milestone_text
+from kvlab.course.mydb.milestones import next_checkpoint
 from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.mydb.step import mydb
+from kvlab.course.mydb.tips import tips_for
 from kvlab.course.progress import checkpoints, starting_file
 from kvlab.course.runner.design_checker import DesignChecker
 from kvlab.course.runner.job import CheckOptions
-from kvlab.course.verdict import Checkpoint, Measurement
+from kvlab.course.verdict import CheckOutcome, Checkpoint, Measurement
 from kvlab.course.verdict_text import Layout, verdict_lines
 from kvlab.explain.analysis.line_ranking import Earlier, familiarity_of
 from kvlab.explain.recording.source_index import index_of
+from kvlab.lab.book.pages.mydb.milestone_blocks import signs
 from kvlab.web.milestone_view import milestone_view
 
 OF = mydb(6)
@@ -64,11 +70,11 @@ def test_new_milestone_shows_its_task_until_the_code_changes(check):
     verdict = check(after(4), at(3))
     top, *rows = screen(verdict)
     assert top.endswith(f"[#####{'.' * (len(NAMES) - 5)}] milestone 6 of {len(NAMES)} is next")
-    assert rows[:3] == [f"ok  {RULES[4]}", "", f"Next: {RULES[5]}"]
+    assert (rows[0], rows[2:5]) == (f"ok  {RULES[3]}", [f" 5  {RULES[4]}", "", f"Next: {RULES[5]}"])
     assert all(words in " ".join(rows) for words in ("then eggs at n4", "`context`", "So far: A customer"))
     assert "The situation: Ann" in " ".join(rows)
-    assert verdict.progress.checkpoint == at(5)
-    assert screen(check(f"{after(4)}# a comment\n", at(5))) == [top, *rows]
+    assert verdict.progress.checkpoint == replace(at(5), skipped=(NAMES[4],))
+    assert screen(check(f"{after(4)}# a comment\n", verdict.progress.checkpoint)) == [top, *rows]
 
     verdict = check(SLIP, at(5))
     top, headline, rule, *rows = screen(verdict)
@@ -78,12 +84,127 @@ def test_new_milestone_shows_its_task_until_the_code_changes(check):
 
 
 @pytest.mark.long
-def test_milestone_that_fails_again_is_the_first_news_and_the_checkpoint_stays(check):
+def test_milestone_that_fails_again_keeps_the_readers_place_and_the_checkpoint(check):
     verdict = check(SLIP, at(12))
-    assert screen(verdict)[1] == "This milestone has passed before, and fails now."
-    assert screen(verdict, whole=True)[2].startswith(milestone_text.REGRESSED)
-    assert milestone_view(verdict, SLIP)["said"].endswith("It has passed before")
+    top, *rows = screen(verdict)
+    place, broken = (
+        f"You are still at milestone 13: {RULES[12]}",
+        "Milestone 6 has passed before, and fails now",
+    )
+    assert "[#####x++++++." in top
+    assert " ".join(rows).startswith(f"{place} {broken}. ")
+    assert f"{place} {broken}: {RULES[5]}" in " ".join(screen(verdict, whole=True))
+    assert milestone_view(verdict, SLIP)["said"].endswith(
+        "It has passed before. You are still at milestone 13"
+    )
+    assert "".join(sign for sign, _ in signs(verdict)).startswith("✓✓✓✓✓✗••••••●○")
     assert verdict.progress.checkpoint == at(12)
+    tasks = milestone_text.tasks_beside_report(verdict)
+    assert [one for _, one in tasks] == [replace(OF.milestones[5], api=""), OF.milestones[12]]
+
+
+@pytest.mark.long
+def test_tips_for_a_milestone_that_fails_again_are_the_changes_and_those_of_the_readers_place(check):
+    slip = after(2).replace("return values,", "return [],")
+    assert slip != after(2)
+    hints, milestone, changes = tips_for(check(slip, at(2)), slip)
+    assert (hints, milestone) == (OF.milestone_hints(NAMES[2]), OF.milestones[2])
+    assert [row.split()[:2] for row in changes.diff if row[0] in "+-"] == [["-", "return"], ["+", "return"]]
+    assert (changes.milestone, changes.words[:18]) == (NAMES[0], "Milestone 1 passed")
+    assert tips_for(check(slip, Checkpoint()), slip) == (OF.milestone_hints(NAMES[0]), OF.milestones[0], None)
+
+
+@pytest.mark.long
+def test_finished_file_that_breaks_has_no_place_and_only_its_changes_as_a_tip(check):
+    verdict = check(SLIP, at(len(NAMES)))
+    assert screen(verdict)[1] == "Milestone 6 has passed before, and fails now."
+    assert milestone_view(verdict, SLIP)["said"].endswith("It has passed before")
+    hints, milestone, changes = tips_for(verdict, SLIP)
+    assert (hints, milestone, "" in changes.diff) == ([], None, True)
+
+
+@pytest.mark.long
+def test_last_milestone_with_a_demand_keeps_its_own_tips_when_it_fails_again(check):
+    of, right = mydb(1), solution_text(1)
+    slip = solution_text(1, 1)
+    verdict = check(slip, Checkpoint(tuple(one.name for one in of.milestones), right), of)
+    passed = [replace(one, outcome=CheckOutcome.PASSED) for one in verdict.progress.milestones]
+    last_fails = (*passed[:-1], replace(passed[-1], outcome=CheckOutcome.FAILED))
+    verdict = replace(verdict, progress=replace(verdict.progress, milestones=last_fails))
+    assert tips_for(verdict, slip).milestone == of.milestones[-1]
+
+
+def checkpoint_after(before, reached, text="x = 2", began_as="x = 0", of=OF):
+    return next_checkpoint(before, of.milestones, reached, text, began_as)
+
+
+def until(number, **fields):
+    return Checkpoint(tuple(NAMES[:number]), "x = 1", **fields)
+
+
+@pytest.mark.parametrize(
+    ("before", "reached", "text", "skipped"),
+    [
+        (until(3), 4, "x = 2", []),
+        (until(3), 7, "x = 2", NAMES[4:7]),
+        (until(3, skipped=(NAMES[2],)), 4, "x = 2", []),
+        (until(0), 2, "x = 1  # only a comment", NAMES[:2]),
+        (Checkpoint(), 2, "x = 0", NAMES[:2]),  # the starter
+        (Checkpoint(), 7, "x = 2", []),  # a file from elsewhere
+        (until(len(NAMES) - 4), len(NAMES), "x = 2", [NAMES[-3]]),  # the last two ask for nothing new
+        (until(len(NAMES) - 2, skipped=(NAMES[-3],)), len(NAMES), "x = 2", [NAMES[-3]]),
+    ],
+)
+def test_milestones_that_pass_before_they_were_the_task_are_skipped(before, reached, text, skipped):
+    after = checkpoint_after(before, reached, text)
+    assert (after.passed, after.text, after.skipped) == (tuple(NAMES[:reached]), text, tuple(skipped))
+
+
+def test_optional_milestone_is_never_listed_as_skipped():
+    of = mydb(9)
+    before = Checkpoint(tuple(one.name for one in of.milestones[:-2]), "x = 1")
+    assert checkpoint_after(before, len(of.milestones), of=of).skipped == ()
+
+
+@pytest.mark.parametrize("reached", [4, 7])
+def test_checkpoint_from_before_a_new_milestone_keeps_its_place_and_its_code(reached):
+    before = Checkpoint((*NAMES[:2], *NAMES[3:7]), "x = 1")
+    assert checkpoint_after(before, reached) == until(7)
+
+
+def test_unchanged_file_that_a_newer_check_fails_has_no_changes_to_blame():
+    assert checkpoint_after(until(7), 4, "x = 1") == until(4, has_later_work=True)
+
+
+@pytest.mark.long
+def test_jump_lists_its_milestones_until_the_code_changes_and_a_full_screen_only_the_first(check):
+    start = NAMES.index("replaces_what_was_read")
+    verdict = check(after(start + 1), at(start))
+    skipped = range(start + 1, verdict.progress.reached)
+    rows = screen(verdict)
+    assert rows[1 : 3 + len(skipped)] == [
+        f"ok  {RULES[start]}",
+        f"Your file already passes these {len(skipped)} milestones too:",
+        *(f"{index + 1:>2}  {RULES[index]}" for index in skipped),
+    ]
+    assert screen(verdict, folded=True, rows=len(rows)) == rows
+    short = screen(verdict, folded=True, rows=len(rows) - 1)
+    assert (len(short), short[len(skipped) + 1]) == (len(rows) - 1, "    and 2 more. Press m to see them.")
+    assert f"and {len(skipped) - 2} more" in screen(verdict, folded=True, rows=1)[5]
+    page = milestone_view(verdict, after(start + 1))["milestone"]
+    assert (page["solved"], [one["rule"] for one in page["skipped"]["rules"]]) == (
+        RULES[start],
+        [RULES[index] for index in skipped],
+    )
+    assert check(f"{after(start + 1)}MORE = 1\n", verdict.progress.checkpoint).progress.skipped == ()
+
+
+@pytest.mark.long
+def test_pass_lists_the_milestones_that_were_skipped_at_the_end(check):
+    of = mydb(1)
+    before = Checkpoint(tuple(one.name for one in of.milestones[:-2]), "x = 1")
+    rows = screen(check(solution_text(1), before, of))
+    assert rows[2:4] == ["Your file already passes this milestone too:", f" 9  {of.milestones[-1].rule}"]
 
 
 @pytest.mark.long
@@ -159,7 +280,7 @@ def test_check_keeps_the_checkpoint_and_reset_forgets_it(mine):
     mine.piece(OF).write_text(after(2))
     *_, last = kvlab("check mydb-6").splitlines()
     assert f"Rule: {RULES[2]}" in kvlab(last.removeprefix("To see why: kvlab "))
-    assert checkpoints.load(mine, OF) == at(2)
+    assert checkpoints.load(mine, OF) == replace(at(2), skipped=(NAMES[1],))
     assert (mine.folder / checkpoints.CACHE / ".gitignore").read_text() == "*\n"
     kvlab("reset mydb-6")
     assert checkpoints.load(mine, OF) == Checkpoint()
@@ -184,9 +305,75 @@ def test_json_lists_the_milestones_in_order_and_the_checks_as_before(mine):
     assert "checkpoint" not in found
 
 
-@pytest.mark.parametrize("stored", [b"", b"[1]", b'{"text": "\xff"}', b'{"text": "x", "format": 2}'])
+@pytest.mark.parametrize("stored", [b"", b"[1]", b'{"text": "\xff"}', b'{"text": "x", "format": 3}'])
 def test_damaged_or_newer_checkpoint_counts_as_none(stored):
     assert Checkpoint.from_json(stored) == Checkpoint()
+
+
+def test_checkpoint_of_format_1_opens_whole():
+    stored = b'{"passed": ["a"], "text": "x", "has_later_work": true, "format": 1}'
+    assert Checkpoint.from_json(stored) == Checkpoint(("a",), "x", has_later_work=True)
+
+
+def save_checkpoint(mine, checkpoint):
+    (mine.folder / checkpoints.CACHE).mkdir(exist_ok=True)
+    (mine.folder / checkpoints.CACHE / "mydb-6.json").write_bytes(msgspec.json.encode(checkpoint))
+
+
+def test_milestones_lists_and_opens_those_that_were_reached(mine):
+    save_checkpoint(mine, until(2))
+    assert kvlab("milestones mydb-6").splitlines()[2:6] == [
+        f"  1  {RULES[0]}",
+        f"  2  {RULES[1]}",
+        f"> 3  {RULES[2]}",
+        "",
+    ]
+    first, third = kvlab("milestones mydb-6 1"), kvlab("milestones mydb-6 3")
+    assert (first.splitlines()[0], third.splitlines()[0]) == (
+        f"Milestone 1: {RULES[0]}",
+        f"Milestone 3: {RULES[2]}",
+    )
+    assert ["as it was then" in " ".join(one.split()) for one in (first, third)] == [True, False]
+    assert [one["name"] for one in json.loads(kvlab("milestones mydb-6 --json"))] == NAMES[:3]
+    assert [one["number"] for one in json.loads(kvlab("milestones mydb-6 2 --json"))] == [2]
+    mine.note(OF.key, "build")
+    assert len(json.loads(kvlab("milestones mydb-6 --json"))) == len(NAMES)
+
+
+@pytest.mark.parametrize(
+    ("line", "words"),
+    [("mydb-6 2", "haven't reached"), ("mydb-6 99", "last milestone"), ("too-big", "has no milestones")],
+)
+def test_milestones_says_why_it_shows_none(mine, line, words):
+    done = CliRunner().invoke(main, ["milestones", *line.split()])
+    assert (done.exit_code, words in done.output) == (2, True)
+
+
+@pytest.mark.parametrize(
+    ("keys", "words"),
+    [
+        (["1", "3", "\x7f", "", "2", "\n"], "Milestone 12: "),
+        (["1", "4", "\n"], "no milestone 14"),
+        (["1", "q"], ""),
+    ],
+)
+def test_watch_opens_the_milestone_whose_number_you_type(mine, monkeypatch, capsys, keys, words):
+    save_checkpoint(mine, until(12))
+    monkeypatch.setattr(keyboard, "pressed", lambda _: keys.pop(0))
+    choose_milestone(mine, OF)
+    after_the_prompt = capsys.readouterr().out.partition("press Enter: ")[2].partition("\n\n")[2]
+    assert words in after_the_prompt if words else after_the_prompt == ""
+
+
+@pytest.mark.processes
+def test_hint_never_tells_you_to_undo_a_later_milestone(mine):
+    save_checkpoint(mine, at(2))
+    mine.piece(OF).write_text(after(2).replace("return values,", "return [],"))
+    said = kvlab("hint mydb-6")
+    assert all(
+        words in said for words in ("return [],", f"Tips for milestone 3: {RULES[2][:20]}", "Tip 1 of")
+    )
+    assert ("Keep your timestamps" in said, mine.tips_seen(OF.key)) == (False, {NAMES[2]: 1})
 
 
 def test_tips_that_were_seen_of_a_check_stay_seen_in_its_milestones(mine):

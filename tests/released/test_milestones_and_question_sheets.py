@@ -66,7 +66,10 @@ def test_checkpoint_and_tips_outlive_an_update_a_comment_and_a_check(step, monke
 
     assert tips_seen(step) == then["tips"]
     assert kvlab(f"hint {step}").exit_code == 0
-    assert tips_seen(step) == Counter(then["tips"]) + Counter([then["current"]])
+    # If the current milestone has passed before, the tip is for the one after all that have.
+    names, passed = [one["name"] for one in milestones], then["checkpoint"]["passed"]
+    place = names[names.index(passed[-1]) + 1] if then["current"] in passed else then["current"]
+    assert tips_seen(step) == Counter(then["tips"]) + Counter([place])
 
 
 def test_checkpoint_of_the_browser_keeps_its_milestones_and_its_text():

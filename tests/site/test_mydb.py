@@ -87,6 +87,43 @@ def test_reader_watches_the_bad_day_and_gets_tips_for_the_milestone_that_fails(p
     page.reload()
     expect(page.locator(".kv-current")).to_contain_text("Milestone 4 of 9")
     expect(page.locator(".kv-check-ok")).to_have_count(0)  # this text hasn't passed them
+    expect(page.locator(".kv-check-earlier")).to_have_count(3)
+
+
+def test_reader_keeps_their_place_when_an_earlier_milestone_breaks(page):
+    rules = [one.rule for one in mydb(1).milestones]
+    open_step(page, 1)
+    write(page, solution_text(1, 2))
+    button(page, "Check").click(timeout=PATIENCE_MS)
+    says(page, "Milestone 4 of 9 is next")
+    expect(page.locator(".kv-skipped li")).to_have_text([rule.replace("`", "") for rule in rules[1:3]])
+
+    write(page, solution_text(1, 1).replace("store[key]\n", "store[key]  # <b>\n"))
+    button(page, "Check").click()
+    says(page, "Milestone 2 of 9 fails. It has passed before. You are still at milestone 4")
+    traced(page)
+    expect(page.locator(".kv-current h2")).to_contain_text(
+        ["2 of 9 fails again", "4 of 9: you are still here"]
+    )
+    assert [one.get_attribute("class")[9:] for one in page.locator(".kv-squares li").all()[:4]] == [
+        "ok",
+        "no",
+        "earlier",
+        "open",
+    ]
+    button(page, "Tip").click()
+    expect(page.locator(".kv-changes ins")).to_contain_text("return self.store[key]  # <b>")
+    expect(page.locator(".kv-changes ins")).to_be_in_viewport()
+    expect(page.locator(".kv-hints")).to_be_empty()
+    button(page, "Tip").click()
+    expect(page.get_by_text("The tips are for milestone 4.")).to_be_visible()
+    assert f"{mydb(1).milestones[3].name}=1" in page.evaluate("localStorage['kvlab-progress']")
+
+    page.locator(".kv-squares li").first.click()
+    expect(page.locator(".kv-reached-list details[open] .kv-example")).to_be_in_viewport()
+    expect(page.locator(".kv-reached-list details:visible")).to_have_count(4)
+    downloaded(page)
+    expect(page.locator(".kv-moved")).to_contain_text("less than half of the points")
 
 
 def test_slow_milestone_has_its_task_and_tips_during_the_check_and_after_stop(page):

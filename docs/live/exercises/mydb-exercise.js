@@ -12,7 +12,17 @@ import { DesignExercise } from "./design-exercise.js";
 import { goFurther } from "./exercise.js";
 import { button } from "./button.js";
 import { FileQuestions } from "./file-questions.js";
-import { ChangedLines, drawMilestone, drawNext, drawSoFar } from "./milestones.js";
+import {
+  ChangedLines,
+  drawBoth,
+  drawChanges,
+  drawMilestone,
+  drawNext,
+  drawSkipped,
+  drawSoFar,
+  drawSolved,
+  ReachedMilestones,
+} from "./milestones.js";
 import { linksToParts } from "./piece-exercise.js";
 
 const firstCheckpoint = (text) => JSON.stringify({ passed: [], text });
@@ -60,7 +70,11 @@ export class MydbExercise extends DesignExercise {
     this.$(".kv-editor").before(element("p", "kv-origin"));
     this.$(".kv-extras").before(element("div", "kv-measured"));
     this.$(".kv-room").after(element("div", "kv-now-checking"));
+    this.$(".kv-hints").before(element("div", "kv-changes"));
     this.$(".kv-squares").ariaLabel = "Milestones";
+    this.$(".kv-squares").addEventListener("click", ({ target }) =>
+      this.openMilestoneOf(target.closest("li")),
+    );
     this.addLinksToParts();
   }
 
@@ -90,7 +104,8 @@ export class MydbExercise extends DesignExercise {
     const lesson = link(this.stop.address, "", this.words.back);
     const whole = Object.assign(element("details", "kv-whole-task"), { innerHTML: this.about.task });
     whole.prepend(element("summary", "", "The whole task"));
-    this.task.replaceChildren(element("div", "kv-current"), badDay, whole);
+    this.reachedList = new ReachedMilestones(this.about);
+    this.task.replaceChildren(element("div", "kv-current"), badDay, this.reachedList.element, whole);
     this.task.append(element("p", "", lesson, " · ", link("node/", "", "All that a node can do")));
   }
 
@@ -102,39 +117,76 @@ export class MydbExercise extends DesignExercise {
     return kept(this.chapter).checkpoint ?? "";
   }
 
-  /** The index of the first milestone that the file hasn't reached yet. */
+  /** The names of the milestones that have ever passed. */
+  get everPassed() {
+    return JSON.parse(this.checkpoint || "{}").passed ?? [];
+  }
+
+  /** The index of the milestone after the last one that has ever passed. */
   get currentSquare() {
-    return JSON.parse(this.checkpoint || "{}").passed?.length ?? 0;
+    const { everPassed } = this;
+    return this.about.milestones.findLastIndex(({ name }) => everPassed.includes(name)) + 1;
   }
 
   showStoredMilestone() {
     const { passed, text } = JSON.parse(this.checkpoint || "{}");
-    this.showMilestone(passed && this.about.milestones.find(({ name }) => !passed.includes(name)));
-    if (text !== this.editor.getValue()) return;
-    this.showSquares(this.about.rules.slice(0, passed.length).map((rule) => ({ rule, outcome: "passed" })));
+    this.showMilestone(passed && this.about.milestones[this.currentSquare]);
+    const isChecked = text === this.editor.getValue();
+    this.showSquares(isChecked ? this.squaresOf(passed, "passed") : []);
+  }
+
+  /** Return this outcome for each of the required milestones with these names. */
+  squaresOf(names, outcome) {
+    const { rules, milestones } = this.about;
+    return rules
+      .filter((_, index) => names.includes(milestones[index].name))
+      .map((rule) => ({ rule, outcome }));
+  }
+
+  /** A milestone that has no result now still shows if it has passed before. */
+  showSquares(checks) {
+    const tried = checks.filter(({ outcome }) => outcome !== "not tried");
+    super.showSquares([...this.squaresOf(this.everPassed, "passed before"), ...tried]);
+    const isFinished = isDone(this.chapter, "build");
+    this.reachedList.showUpTo(Math.max(this.currentSquare, isFinished ? this.about.rules.length : 0));
+  }
+
+  /** Open the task of the milestone with this square, if the reader has reached it. */
+  openMilestoneOf(square) {
+    const fold = square && this.reachedList.open([...square.parentElement.children].indexOf(square));
+    if (!fold) return;
+    this.$(".kv-brief").open = true;
+    this.reveal(fold, "start");
   }
 
   /** Make this milestone the task. Without one, the whole task is open. */
   showMilestone(milestone) {
+    this.showTasks(milestone ? [drawMilestone(milestone)] : []);
+  }
+
+  showTasks(cards) {
     this.changeTask(() => {
-      this.$(".kv-current").replaceChildren(milestone ? drawMilestone(milestone) : "");
-      this.$(".kv-whole-task").open = !milestone;
+      this.$(".kv-current").replaceChildren(...cards);
+      this.$(".kv-whole-task").open = !cards.length;
     });
   }
 
-  followMilestone({ reached, checkpoint, changed }, text) {
+  followMilestone({ reached, place, checkpoint, changed }, text) {
+    const { milestones, rules } = this.about;
     if (ownFile(this.number)) this.keep({ checkpoint });
-    this.showMilestone(this.about.milestones[reached]);
-    const count = Math.min(JSON.parse(checkpoint).passed.length, this.about.rules.length); // not the optional one
+    if (place > reached) this.showTasks(drawBoth(milestones[reached], milestones[place]));
+    else this.showMilestone(milestones[reached]);
+    const count = Math.min(place, rules.length); // not the optional one
     if (text === this.editor.getValue()) this.changedLines.show(changed, count);
   }
 
   /** Show the task of a milestone that the reader hasn't begun. Its failure is one click away. */
   showNext(verdict, text) {
-    const { reached } = verdict.milestone;
+    const { reached, solved, skipped } = verdict.milestone;
     super.showVerdict({ ...verdict, run: null, line: 0, lines: [] }, text);
     this.say(this.$(".kv-verdict").textContent, "next");
-    const card = drawNext(this.about.milestones[reached], verdict.milestone, this.about.rules[reached - 1]);
+    const card = drawNext(this.about.milestones[reached], verdict.milestone);
+    card.prepend(solved ? drawSolved(solved) : "", skipped ? drawSkipped(skipped) : "");
     const showWhy = () => {
       card.remove();
       this.live?.close();
@@ -290,7 +342,8 @@ export class MydbExercise extends DesignExercise {
     this.dayShown = null;
     this.changedLines.show([]);
     this.untilAsked?.abort();
-    for (const part of [".kv-bad-day", ".kv-measured", ".kv-now-checking"]) this.$(part).replaceChildren();
+    for (const part of [".kv-bad-day", ".kv-measured", ".kv-now-checking", ".kv-changes"])
+      this.$(part).replaceChildren();
   }
 
   forgetResults() {
@@ -309,8 +362,15 @@ export class MydbExercise extends DesignExercise {
   /** The page has said that these pass. If a new check ends this one and breaks one of them, that's news. */
   keepReached(count) {
     if (count <= this.currentSquare || !ownFile(this.number)) return;
-    const passed = this.about.milestones.slice(0, count).map(({ name }) => name);
-    this.keep({ checkpoint: JSON.stringify({ passed, text: this.checked }) });
+    const { milestones } = this.about;
+    const passed = milestones.slice(0, count).map(({ name }) => name);
+    const skipped = passed.filter((_, index) => index > this.placeAtCheck && milestones[index].example);
+    this.keep({ checkpoint: JSON.stringify({ passed, text: this.checked, skipped, format: 2 }) });
+  }
+
+  beginCheck() {
+    this.placeAtCheck = this.currentSquare;
+    return super.beginCheck();
   }
 
   endCheck(why) {
@@ -360,6 +420,7 @@ export class MydbExercise extends DesignExercise {
     super.showVerdict(verdict, text);
     if (!verdict.passed) return;
     this.showAfterword();
+    if (verdict.milestone.skipped) this.$(".kv-after").append(drawSkipped(verdict.milestone.skipped));
     const optional = this.about.milestones[verdict.milestone.reached];
     if (optional) this.$(".kv-after").append(drawNext(optional, verdict.milestone));
     else this.tips.button.disabled = true;
@@ -402,14 +463,32 @@ export class MydbExercise extends DesignExercise {
 
   // -- tips --------------------------------------------------------------------------------------
 
-  /** The tips belong to the first milestone that fails, so that must be known. */
+  /** The tips belong to a milestone, so that must be known. If one fails again, the reader's changes come first. */
   async nextTip() {
-    if (!this.failing && !this.checking) await this.check();
+    if (!this.failing && !this.changes && !this.checking) await this.check();
+    if (this.changes && !(this.changes.open && this.failing)) return this.openChanges();
     if (this.failing) super.nextTip();
   }
 
+  get changes() {
+    return this.$(".kv-changes details");
+  }
+
+  openChanges() {
+    this.changes.open = true;
+    this.reveal(this.changes);
+    this.tips.button.disabled = this.tips.shown === this.tips.all.length;
+  }
+
   fitTips({ milestone }) {
-    if (milestone) this.showTipsOf(this.about.milestones[milestone.reached]);
+    if (!milestone) return;
+    const { tipsOf, changes } = milestone;
+    const index = this.about.milestones.findIndex(({ name }) => name === tipsOf);
+    this.showTipsOf(this.about.milestones[index]);
+    if (!changes) return;
+    const label = index < 0 ? "" : element("p", "kv-tips-label", `The tips are for milestone ${index + 1}.`);
+    this.$(".kv-changes").replaceChildren(drawChanges(changes), label);
+    this.tips.button.disabled = false;
   }
 
   showTipsOf(milestone) {

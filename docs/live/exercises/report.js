@@ -39,6 +39,7 @@ export function showSolution(pre, solution, ownText) {
 
 function stateOf(outcome = "not tried") {
   if (outcome === "passed") return "ok";
+  if (outcome === "passed before") return "earlier";
   return ["to do", "not tried"].includes(outcome) ? "open" : "no";
 }
 
@@ -47,9 +48,8 @@ export function drawSquares(rules, checks) {
   const outcomes = new Map(checks.map(({ rule, outcome }) => [rule, outcome]));
   return rules.map((rule) => {
     const state = stateOf(outcomes.get(rule));
-    const title = rule.replaceAll("`", "");
-    return Object.assign(element("li", `kv-check-${state}`, element("span", "", `${state}: ${title}`)), {
-      title,
-    });
+    const title = (state === "earlier" ? "Has passed before: " : "") + rule.replaceAll("`", "");
+    const words = state === "earlier" ? title : `${state}: ${title}`;
+    return Object.assign(element("li", `kv-check-${state}`, element("span", "", words)), { title });
   });
 }

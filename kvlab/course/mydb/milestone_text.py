@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+
+from msgspec.structs import replace
 
 from kvlab.course.engine.measurement_text import bar_lines
 from kvlab.course.exercise_interface import Milestone
@@ -12,7 +14,9 @@ from kvlab.course.verdict import Check, CheckOutcome, MilestoneResult, Verdict
 from kvlab.text.wrapping import rewrapped, wrapped
 
 OPTIONAL = "Optional, without points"
-REGRESSED = "This milestone has passed before, and fails now"
+EARLIER_NOTES = "These notes are about your file as it was then. Later milestones go further."
+SKIPPED_MIN = 2
+"""The fewest skipped milestones that a full screen lists."""
 
 
 def required(verdict: Verdict) -> list[MilestoneResult]:
@@ -26,6 +30,44 @@ def current_milestone(verdict: Verdict) -> Milestone | None:
     if current is None or current.outcome is CheckOutcome.NOT_TRIED:
         return None
     return mydb_step(str(verdict.chapter)).milestone(current.name)
+
+
+def kept_milestone(verdict: Verdict) -> Milestone | None:
+    """Return the milestone that the reader works on while an earlier one fails again, or else None."""
+    progress = verdict.progress
+    if not progress.has_regressed or progress.place == len(progress.milestones):
+        return None
+    return mydb_step(str(verdict.chapter)).milestone(progress.milestones[progress.place].name)
+
+
+def skipped_milestones(verdict: Verdict) -> dict[int, Milestone]:
+    """Return, by number, the milestones that have just passed before they were ever the reader's task."""
+    return {
+        number: mydb_step(str(verdict.chapter)).milestone(one.name)
+        for number, one in enumerate(verdict.progress.milestones, start=1)
+        if one.name in verdict.progress.skipped
+    }
+
+
+def skipped_pitfall(verdict: Verdict) -> int:
+    """Return the number of the last skipped milestone that is easy to get wrong, or 0."""
+    return max((number for number, one in skipped_milestones(verdict).items() if one.pitfall), default=0)
+
+
+def pitfall_sentence(number: int) -> str:
+    """Return the sentence before the offer of a question about the skipped milestone with this number."""
+    return f"Milestone {number} is easy to get wrong."
+
+
+def skipped_heading(count: int) -> str:
+    """Return the words above a list of so many skipped milestones."""
+    return f"Your file already passes {'this milestone' if count == 1 else f'these {count} milestones'} too:"
+
+
+def last_solved(verdict: Verdict) -> MilestoneResult | None:
+    """Return the last passing milestone before the skipped ones, which the reader has worked on, or None."""
+    index = min(skipped_milestones(verdict), default=verdict.progress.reached + 1) - 2
+    return verdict.progress.milestones[index] if index >= 0 else None
 
 
 def shows_task(verdict: Verdict) -> bool:
@@ -50,23 +92,46 @@ def all_passed(verdict: Verdict) -> str:
 
 
 def progress_bar(verdict: Verdict) -> str:
-    """Return a bar such as "[###....]", with a # for each milestone before the first that fails."""
-    return f"[{'#' * verdict.progress.reached:.<{len(required(verdict))}}]"
+    """Return a bar such as "[###....]", with a # for each milestone before the first that fails.
+
+    If that one has passed before, it has an x, and the later ones that have passed before have a +.
+    """
+    progress, count = verdict.progress, len(required(verdict))
+    again = "x" + "+" * (progress.place - progress.reached - 1) if progress.has_regressed else ""
+    return f"[{'#' * progress.reached + again:.<{count}.{count}}]"
 
 
-def report_heading(verdict: Verdict) -> str:
-    """Return the line above a failure's report, or "" if there is nothing to say.
+def regression(verdict: Verdict) -> str:
+    """Return the sentence, without its period, that says which milestone fails again."""
+    return f"Milestone {verdict.progress.reached + 1} has passed before, and fails now"
 
-    It says if the failing milestone has passed before, and gives its rule unless the report does.
+
+def kept_place(verdict: Verdict) -> str:
+    """Return a phrase such as "You are still at milestone 5", if `kept_milestone` finds one."""
+    return f"You are still at milestone {verdict.progress.place + 1}"
+
+
+def report_heading(verdict: Verdict) -> list[tuple[str, str]]:
+    """Return the (paragraph, color) pairs above a failure's report. There may be none.
+
+    They give the failing milestone's rule unless the report does, and say where the reader is if it has
+    passed before.
     """
     current, first = verdict.progress.current, verdict.first
     if current is None or first is None or first.failure is None:
-        return ""
+        return []
     found = first.failure.counterexample
     is_named = found is not None and current.rule == (found.rule or found.check)
     if verdict.progress.has_regressed:
-        return f"{REGRESSED}." if is_named else f"{REGRESSED}: {current.rule}"
-    return "" if is_named else f"Milestone: {current.rule}"
+        return regression_paragraphs(verdict, with_rule=not is_named)
+    return [] if is_named else [(f"Milestone: {current.rule}", "")]
+
+
+def regression_paragraphs(verdict: Verdict, *, with_rule: bool) -> list[tuple[str, str]]:
+    """Return (paragraph, color) pairs: the milestone that the reader is at, and the one that fails again."""
+    kept, broken = kept_milestone(verdict), verdict.progress.milestones[verdict.progress.reached]
+    place = [(f"{kept_place(verdict)}: {kept.rule}", "")] if kept else []
+    return [*place, (regression(verdict) + (f": {broken.rule}" if with_rule else "."), "yellow")]
 
 
 def failure_summary(result: Check | None) -> str:
@@ -85,7 +150,7 @@ def task_lines(milestone: Milestone, label: str, columns: int) -> Iterator[tuple
 
     `label` stands before the rule, such as "Next".
     """
-    yield from _wrap_in_color(f"{label}: {milestone.rule}", "bold", columns)
+    yield from wrap_in_color(f"{label}: {milestone.rule}", "bold", columns)
     if milestone.example:
         yield "", ""
         yield from ((f"    {row}", "") for row in milestone.example.splitlines())
@@ -95,23 +160,59 @@ def task_lines(milestone: Milestone, label: str, columns: int) -> Iterator[tuple
         yield from ((row, "") for row in rewrapped(without_bold, columns).splitlines())
 
 
-def next_lines(verdict: Verdict, columns: int) -> Iterator[tuple[str, str]]:
-    """Yield (line, color) pairs: the last passed milestone, the next one's task, and how that fails now.
+def tasks_beside_report(verdict: Verdict) -> list[tuple[str, Milestone]]:
+    """Return (label, milestone) pairs: the failing one, and the reader's if that differs.
+
+    One without an example is left out. One that fails again has no notes, because they may be outdated.
+    """
+    failing, kept = current_milestone(verdict), kept_milestone(verdict)
+    if failing is None:
+        return []
+    tasks = [("Milestone", failing)]
+    if verdict.progress.has_regressed:
+        tasks = [(f"Milestone {verdict.progress.reached + 1} fails again", replace(failing, api=""))]
+    tasks += [(kept_place(verdict), kept)] if kept else []
+    return [(label, milestone) for label, milestone in tasks if milestone.example]
+
+
+def next_lines(verdict: Verdict, columns: int, rows: int | None = None) -> Iterator[tuple[str, str]]:
+    """Yield (line, color) pairs: the milestones that have just passed, the next task, and how that fails now.
 
     If all checks pass, show only the optional milestone, with its measurement if it has one.
+    If the lines don't fit into `rows`, list fewer skipped milestones.
     """
     if (milestone := current_milestone(verdict)) is None:
         return
     result = verdict.progress.optional if verdict.passed else verdict.first
-    if verdict.progress.reached and not verdict.passed:
-        last_passed = verdict.progress.milestones[verdict.progress.reached - 1]
-        yield from _wrap_in_color(f"ok  {last_passed.rule}", "green", columns)
-    yield "", ""
-    yield from task_lines(milestone, OPTIONAL if verdict.passed else "Next", columns)
-    yield "", ""
-    yield from _wrap_in_color(failure_summary(result), "", columns)
+    task = [("", ""), *task_lines(milestone, OPTIONAL if verdict.passed else "Next", columns), ("", "")]
+    task += wrap_in_color(failure_summary(result), "", columns)
+    if not verdict.passed:
+        solved = last_solved(verdict)
+        above = wrap_in_color(f"ok  {solved.rule}", "green", columns) if solved else []
+        yield from (*above, *skipped_lines(verdict, columns, rows and rows - len(above) - len(task)))
+    yield from task
     if verdict.passed and result is not None and result.measurement is not None:
         yield from bar_lines(result.measurement, columns)
+
+
+def skipped_lines(verdict: Verdict, columns: int, rows: int | None = None) -> Iterator[tuple[str, str]]:
+    """Yield (line, color) pairs that list the skipped milestones. `kvlab watch` passes the `rows` it has."""
+    if not (skipped := skipped_milestones(verdict)):
+        return
+    is_cut = rows is not None and len(skipped) > max(rows - 1, SKIPPED_MIN + 1)
+    shown = [*skipped][: max(rows - 2, SKIPPED_MIN)] if rows is not None and is_cut else [*skipped]
+    yield from wrap_in_color(skipped_heading(len(skipped)), "", columns)
+    for number in shown:
+        yield from wrap_in_color(skipped[number].rule, "green", columns, f"{number:>2}  ")
+    if is_cut:
+        yield f"    and {len(skipped) - len(shown)} more. Press m to see them.", ""
+
+
+def list_lines(milestones: Sequence[Milestone], place: int, columns: int) -> Iterator[tuple[str, str]]:
+    """Yield (line, color) pairs that list these milestones up to the reader's, at the index `place`."""
+    for index, milestone in enumerate(milestones[: place + 1]):
+        color, mark = ("bold", ">") if index == place else ("", " ")
+        yield from wrap_in_color(milestone.rule, color, columns, f"{mark}{index + 1:>2}  ")
 
 
 def optional_lines(verdict: Verdict, columns: int) -> Iterator[tuple[str, str]]:
@@ -120,11 +221,11 @@ def optional_lines(verdict: Verdict, columns: int) -> Iterator[tuple[str, str]]:
     The task is shown only if all checks pass.
     """
     if (optional := verdict.progress.optional) is not None and optional.passed:
-        yield from _wrap_in_color(f"The optional milestone passes too: {optional.rule}", "green", columns)
+        yield from wrap_in_color(f"The optional milestone passes too: {optional.rule}", "green", columns)
     elif verdict.passed:
         yield from next_lines(verdict, columns)
 
 
-def _wrap_in_color(text: str, color: str, columns: int) -> list[tuple[str, str]]:
-    """Wrap the text to `columns`, and return a (line, color) pair for each line."""
-    return [(row, color) for row in wrapped(text, columns=columns).splitlines()]
+def wrap_in_color(text: str, color: str, columns: int, label: str = "") -> list[tuple[str, str]]:
+    """Wrap the text to `columns`, after `label`, and return a (line, color) pair for each line."""
+    return [(row, color) for row in wrapped(text, label, columns=columns).splitlines()]

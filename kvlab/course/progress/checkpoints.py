@@ -12,6 +12,7 @@ from pathlib import Path
 import msgspec
 
 from kvlab.course.exercise_interface import Exercise
+from kvlab.course.mydb.milestones import next_checkpoint
 from kvlab.course.verdict import Checkpoint, CheckStatus, Verdict
 from kvlab.course.workspace import Workspace
 from kvlab.text.textfile import write_atomically
@@ -32,6 +33,13 @@ def load(workspace: Workspace | None, exercise: Exercise) -> Checkpoint | None:
         return Checkpoint()
 
 
+def place(workspace: Workspace, exercise: Exercise) -> int:
+    """Return the index of the reader's furthest milestone, or their count if all have passed."""
+    reached = (load(workspace, exercise) or Checkpoint()).place_in([one.name for one in exercise.milestones])
+    has_passed = (exercise.key, "build") in workspace.noted()  # git doesn't copy a checkpoint
+    return max(reached, len(exercise.required_milestones)) if has_passed else reached
+
+
 def save(workspace: Workspace, exercise: Exercise, verdict: Verdict) -> None:
     """Save the verdict's checkpoint (the code at its last milestone), if it differs from the saved one."""
     if verdict.progress.checkpoint is not None and verdict.progress.checkpoint != load(workspace, exercise):
@@ -48,9 +56,9 @@ def save_early(workspace: Workspace, exercise: Exercise, status: CheckStatus, te
         if status.verdict.is_grade:
             save(workspace, exercise, status.verdict)
     elif status.has_passed_its_own and (before := load(workspace, exercise)) is not None:
-        passed = tuple(one.name for one in exercise.milestones[: status.own])
-        if not set(passed) <= set(before.passed):
-            _write_checkpoint(workspace, exercise, Checkpoint(passed, text))
+        after = next_checkpoint(before, exercise.milestones, status.own, text, began_as="")
+        if len(after.passed) > len(before.passed):
+            _write_checkpoint(workspace, exercise, after)
 
 
 def _write_checkpoint(workspace: Workspace, exercise: Exercise, checkpoint: Checkpoint) -> None:

@@ -12,12 +12,10 @@ from collections.abc import Collection, Sequence
 from typing import TypeGuard
 
 from kvlab.course.chapters import read_toml
-from kvlab.course.exercise_interface import Exercise, ExerciseHint, Milestone
-from kvlab.course.mydb.milestone_text import current_milestone
+from kvlab.course.exercise_interface import Exercise, ExerciseHint
 from kvlab.course.pieces.piece import Piece
 from kvlab.course.verdict import Verdict
 from kvlab.course.verdict_text import in_parts
-from kvlab.errors import UserError
 
 NUDGES = "nudges.toml"
 
@@ -59,18 +57,6 @@ def hints_for(exercise: Exercise, verdict: Verdict | None) -> Sequence[ExerciseH
             for hint in others
         ),
     ]
-
-
-def milestone_to_help_with(verdict: Verdict) -> Milestone:
-    """Return the first failing milestone, to give hints for. Raises UserError if all pass or no check ran."""
-    if (problem := verdict.problem) is not None:
-        first_line = problem.got.partition("\n")[0]
-        raise UserError(f"no check could run, so no tip fits yet. {problem.place}: {first_line}")
-    if (milestone := current_milestone(verdict)) is None:
-        raise UserError(
-            f"no check fails, so you need no tip. `kvlab check {verdict.chapter}` says what's next"
-        )
-    return milestone
 
 
 def _functions_by_check(exercise: Piece) -> dict[str, list[str]]:

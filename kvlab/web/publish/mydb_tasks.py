@@ -11,7 +11,7 @@ from markdown_it import MarkdownIt
 
 from kvlab.course.design_exercise import DesignExercise
 from kvlab.course.exercise_interface import Milestone
-from kvlab.course.mydb.milestone_text import OPTIONAL
+from kvlab.course.mydb.milestone_text import EARLIER_NOTES, OPTIONAL
 
 _html: Callable[[str], str] = MarkdownIt("commonmark", {"html": False}).enable("table").render
 _DIFF_TAGS = {"+": "ins", "-": "del"}
@@ -23,18 +23,20 @@ def task_for_page(task: DesignExercise) -> dict[str, Any]:
         "task": _html(f"{task.letter}\n\n{task.fine_print}\n\n{task.cap_paragraph()}"),
         "rules": [milestone.rule for milestone in task.required_milestones],
         "milestones": [_milestone(task, milestone) for milestone in task.milestones],
+        "earlierNotes": EARLIER_NOTES,
         "hints": [],
     }
 
 
 def _milestone(task: DesignExercise, milestone: Milestone) -> dict[str, Any]:
     number = task.milestones.index(milestone) + 1
-    html = _html(f"**{milestone.rule}**") + _example(milestone.example) + _html(milestone.api)
     return {
         "name": milestone.name,
         "check": milestone.check,
         "label": f"Milestone {number} of {len(task.required_milestones)}" if milestone.check else OPTIONAL,
-        "html": html,
+        "rule": _html(f"**{milestone.rule}**"),
+        "example": _example(milestone.example),
+        "notes": _html(milestone.api),
         "tips": [
             {"title": tip.title, "html": _tip(tip.text)} for tip in task.milestone_hints(milestone.name)
         ],

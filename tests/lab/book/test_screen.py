@@ -584,9 +584,15 @@ def test_page_shows_one_milestone_at_a_time_and_says_when_one_breaks(tmp_path, m
         await until(pilot, app, lambda: bool(checkpoints.load(mine, of).text), "the check of the starter")
         mine.piece(of).write_text(solution_text(1, 2))
         await shows(pilot, app, "✓ ✓ ✓ ● ○", "milestone 4 of 9 is next", "Next: A full server")
-        assert "Watch it go wrong" not in text(app)
+        assert ("Watch it go wrong" in text(app), f" 3 {of.milestones[2].rule}" in text(app)) == (False, True)
+        await pilot.press("m")
+        await click_on(pilot, app, "1. get returns")
+        await shows(pilot, app, "Ann saves her cart", "as it was then", f"4. {of.milestones[3].rule[:20]}")
+        await pilot.press("escape")
         mine.piece(of).write_text(solution_text(1, 1))
-        await shows(pilot, app, "✓ ✗ ○", "has passed before", "Watch it go wrong")
+        await shows(pilot, app, "✓ ✗ • ● ○", "still at milestone 4", "has passed before", "Watch it go wrong")
+        await pilot.press("h")
+        await shows(pilot, app, "What you have changed", "return self.store[key]")
         await pilot.press("h")
         mine.piece(of).write_text("class")
         await shows(pilot, app, "Tip 1 of", "No check could run")
@@ -594,7 +600,7 @@ def test_page_shows_one_milestone_at_a_time_and_says_when_one_breaks(tmp_path, m
         await shows(
             pilot,
             app,
-            f"Milestone: {of.milestones[1].rule[:20]}",
+            f"Tips for milestone 4: {of.milestones[3].rule[:20]}",
             "Checked: milestone 2 of 9 fails",
         )
         mine.piece(of).write_text(solution_text(1, 2))

@@ -11,7 +11,8 @@ from msgspec.structs import replace
 from rich.text import Text
 
 from kvlab.course.curriculum import Step, Stop, stop_of_code
-from kvlab.course.exercise_interface import Exercise, ExerciseHint, Milestone
+from kvlab.course.exercise_interface import Exercise
+from kvlab.course.mydb.tips import CHANGES_TITLE, Tips, tips_label
 from kvlab.course.pieces import loader
 from kvlab.course.runner.choose_hint import hints_for
 from kvlab.course.runner.watcher import PieceWatcher
@@ -294,10 +295,12 @@ class ExercisePage(BookPage):
         )
 
     def _hints_page(self) -> HintsPage:
-        return HintsPage(self._context, self._mine, self._of, hints_for(self._of, self._verdict))
+        return HintsPage(self._context, self._mine, self._of, Tips(hints_for(self._of, self._verdict)))
 
     def _hint(self) -> None:
         self._context.push(page := self._hints_page())
+        if page.changes:  # they come first
+            return
         if not page.seen:
             page.more()
         page.show_last()
@@ -370,32 +373,27 @@ def solution_page(of: Exercise) -> BookPage:
 class HintsPage(BookPage):
     """The hints that you have asked for. After the last one, you can give up."""
 
-    def __init__(
-        self,
-        context: BookContext,
-        mine: Workspace,
-        of: Exercise,
-        hints: Sequence[ExerciseHint],
-        milestone: Milestone | None = None,
-    ) -> None:
-        """`milestone` is the one that they are about, in mydb."""
+    def __init__(self, context: BookContext, mine: Workspace, of: Exercise, tips: Tips) -> None:
         super().__init__("tips")
-        self._context, self._mine, self._of, self._hints = context, mine, of, hints
-        self.milestone = milestone
-        self.seen = min(mine.hints_seen(of.key, milestone), len(hints))
+        self._context, self._mine, self._of = context, mine, of
+        self._hints, self.milestone, self.changes = tips
+        self.seen = min(mine.hints_seen(of.key, self.milestone), len(self._hints))
         self.keys = {"h": ("next tip", self.more)}
 
     def blocks(self) -> Iterator[Block]:
         count = len(self._hints)
+        if self.changes:
+            _, words, diff = self.changes
+            yield Group([Heading(CHANGES_TITLE, 2), Prose(Text(words)), Code("\n".join(diff), "diff")])
         for number, hint in enumerate(self._hints[: self.seen], start=1):
             text = markdown.blocks_of(hint.text, self._context.chapter.folder)
-            about = (
-                [said(f"Milestone: {self.milestone.rule}", "dim")] if self.milestone and number == 1 else []
-            )
+            about = []
+            if self.milestone and number == 1:
+                about = [said(f"{tips_label(self._of, self.milestone)}: {self.milestone.rule}", "dim")]
             yield Group([*about, Heading(f"Tip {number} of {count}: {hint.title}", 2), *text])
         buttons = [Button("Back to my code", CallPage(self._context.pop))]
         if self.seen < count:
-            buttons.append(Button("Show a bigger tip", CallPage(self.more)))
+            buttons.append(Button("Show a bigger tip" if self.seen else "Show a tip", CallPage(self.more)))
         elif self._of.solution_file is not None:
             buttons.append(Button("Give up, and read our solution", CallPage(self._give_up)))
         yield Group(buttons, tight=True)
@@ -409,7 +407,7 @@ class HintsPage(BookPage):
 
     def show_last(self) -> None:
         self._context.redraw()
-        self.viewport.go_to_block(max(0, self.seen - 1))
+        self.viewport.go_to_block(max(0, self.seen - 1 + bool(self.changes)))
 
     def _give_up(self) -> None:
         if (self._of.key, "build") not in self._mine.noted():

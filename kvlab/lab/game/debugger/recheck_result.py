@@ -6,7 +6,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import TypeAlias
 
-from kvlab.course.mydb.milestone_text import REGRESSED, shows_task
+from kvlab.course.mydb.milestone_text import regression, shows_task
 from kvlab.course.verdict import Check, Verdict
 from kvlab.debugger.recorded_run import check_to_play
 from kvlab.errors import KvlabError
@@ -82,7 +82,7 @@ def _first_failure(verdict: Verdict, check: Check, before: Check | None) -> str:
     if verdict.progress.current is None:
         return f"After your save, the check {check.name} {verb}."
     if verdict.progress.has_regressed:
-        return f"{REGRESSED}: {verdict.progress.current.rule}"
+        return f"{regression(verdict)}: {verdict.progress.current.rule}"
     if shows_task(verdict) and verdict.progress.reached:
         return f"Milestone {verdict.progress.reached} passes. Next: {verdict.progress.current.rule}"
     return f"After your save, milestone {verdict.progress.reached + 1} {verb}."

@@ -11,18 +11,22 @@ from kvlab.course.exercise_interface import Milestone
 from kvlab.course.mydb import milestone_text
 from kvlab.course.verdict import Verdict
 from kvlab.lab.book import markdown
-from kvlab.lab.book.blocks import Block, Group, Prose, said
+from kvlab.lab.book.blocks import Block, Fold, Group, Prose, said
+from kvlab.lab.book.links import Unfold
 
 PASSED, FAILED, NEXT, LATER = ("✓", "green"), ("✗", "red"), ("●", "bold"), ("○", "dim")
+PASSED_BEFORE = "•", "dim"
 SPACED_MAX = 24
 """The most signs that fit into 80 columns with gaps, next to their words."""
 
 
 def signs(verdict: Verdict) -> list[tuple[str, str]]:
-    """Return one for each milestone that has points. Those after the current one aren't reached yet."""
+    """Return one for each milestone that has points. Those after the failing one weren't tried this time."""
     current = NEXT if milestone_text.shows_task(verdict) else FAILED
     count = len(milestone_text.required(verdict))
-    return ([PASSED] * verdict.progress.reached + [current] + [LATER] * count)[:count]
+    reached, place = verdict.progress.reached, verdict.progress.place
+    kept = [*[PASSED_BEFORE] * (place - reached - 1), NEXT] if place > reached else []
+    return [*[PASSED] * reached, current, *kept, *[LATER] * count][:count]
 
 
 def sign_row(marks: Sequence[tuple[str, str]], words: tuple[str, str]) -> Block:
@@ -35,6 +39,26 @@ def rule_list(verdict: Verdict) -> Block:
     return Group(
         [Group([said(one.rule, color)], f"{sign} ", "  ") for (sign, color), one in rows], tight=True
     )
+
+
+def skipped_list(verdict: Verdict) -> Iterator[Block]:
+    """Yield a heading and a row for each milestone that has just passed before it was the reader's task."""
+    if skipped := milestone_text.skipped_milestones(verdict):
+        yield said(milestone_text.skipped_heading(len(skipped)))
+    for number, milestone in skipped.items():
+        yield Group([said(milestone.rule, "green")], f"{number:>2} ", "   ")
+
+
+def reached_folds(milestones: Sequence[Milestone], place: int, folder: Path) -> Block:
+    """Return a fold with the task of each milestone up to the reader's, which has the index `place`."""
+    folds = []
+    for index, milestone in enumerate(milestones[: place + 1]):
+        _, *details = task(milestone, "", folder)
+        if milestone.api and index < place:
+            details.append(said(milestone_text.EARLIER_NOTES, "dim"))
+        title = f"{index + 1}. {milestone.rule.replace('`', '')}"
+        folds.append(Fold(title, Unfold(index), details or [said("It asks for nothing new.")]))
+    return Group(folds, tight=True)
 
 
 def task(milestone: Milestone, label: str, folder: Path) -> Iterator[Block]:

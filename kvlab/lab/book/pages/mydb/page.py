@@ -15,9 +15,9 @@ from kvlab.course.exercise_interface import Milestone
 from kvlab.course.mydb import milestone_text
 from kvlab.course.mydb.mutation.question import MutantQuestion, Wanted
 from kvlab.course.mydb.step import MydbStep
-from kvlab.course.progress import starting_file
+from kvlab.course.mydb.tips import Tips, tips_for
+from kvlab.course.progress import checkpoints, starting_file
 from kvlab.course.runner.child_process import GraderProcess, check_piece
-from kvlab.course.runner.choose_hint import milestone_to_help_with
 from kvlab.course.runner.job import CheckOptions
 from kvlab.course.verdict import Check, CheckOutcome, Verdict
 from kvlab.course.verdict_text import summary
@@ -52,6 +52,7 @@ class MydbPage(ProjectPage):
         self._run = CallPage(self._run_mine)
         self._seeds = count(1)
         self.keys |= {"t": ("task", self._show_task), "d": ("bad day", self._watch_bad_day)}
+        self.keys["m"] = ("milestones", self._show_milestones)
         try:
             starting_file.begin(mine, of)
         except (UserError, OSError) as error:
@@ -83,8 +84,10 @@ class MydbPage(ProjectPage):
     def _close_tips_of(self, passed: list[str]) -> None:
         """Other tips stay open, because some editors save while you type."""
         page = self._context.page
-        is_done = isinstance(page, HintsPage) and page.milestone and page.milestone.name in passed
-        if is_done and self._is_covered():
+        if not isinstance(page, HintsPage):
+            return
+        about = page.changes.milestone if page.changes else page.milestone and page.milestone.name
+        if about in passed and self._is_covered():
             self._context.pop()
             self._context.say("")
 
@@ -128,6 +131,8 @@ class MydbPage(ProjectPage):
         verdict = None if self._is_outdated() else self._verdict
         milestone = (verdict and milestone_text.current_milestone(verdict)) or self._task.milestones[0]
         number = self._task.milestones.index(milestone) + 1
+        if verdict and (skipped := [*milestone_blocks.skipped_list(verdict)]):
+            yield Group(skipped, tight=True)
         yield from self._task_of(milestone, f"Milestone {number} of {len(self._task.required_milestones)}")
 
     def _task_of(self, milestone: Milestone, label: str) -> Iterator[Block]:
@@ -143,18 +148,20 @@ class MydbPage(ProjectPage):
         if not verdict.stopped_early:
             rows.append(said(summary(verdict)))
         if not milestone_text.shows_task(verdict):
-            if above := milestone_text.report_heading(verdict):
-                rows.append(said(above, "yellow" if verdict.progress.has_regressed else ""))
-        elif verdict.progress.reached:
-            rows.append(said(f"✓ {verdict.progress.milestones[verdict.progress.reached - 1].rule}", "green"))
+            rows += [said(*paragraph) for paragraph in milestone_text.report_heading(verdict)]
+        else:
+            if solved := milestone_text.last_solved(verdict):
+                rows.append(said(f"✓ {solved.rule}", "green"))
+            rows += milestone_blocks.skipped_list(verdict)
         return Group(rows, tight=True)
 
     def _report(self, verdict: Verdict, check: Check) -> Iterator[Block]:
         milestone, report = self._task.milestone(check.milestone), [*super()._report(verdict, check)]
         if not milestone_text.shows_task(verdict):
             yield from report
-            if milestone.example and not self._checking:  # the trace would push it down
-                yield from self._task_of(milestone, "Milestone")
+            if not self._checking:  # the trace would push them down
+                for label, task in milestone_text.tasks_beside_report(verdict):
+                    yield from self._task_of(task, label)
             return
         yield from self._task_of(milestone, "Next")
         yield said(milestone_text.failure_summary(check))
@@ -183,7 +190,7 @@ class MydbPage(ProjectPage):
 
     def _now_checking(self) -> Milestone | None:
         """Leave out those that have passed before. Their tasks would only flicker by."""
-        status, reached = self._status, self._verdict.progress.reached if self._verdict else 0
+        status, reached = self._status, self._verdict.progress.place if self._verdict else 0
         is_new = reached <= status.passed == len(status.outcomes)
         return self._task.milestone(status.milestone) if status.milestone and is_new else None
 
@@ -207,6 +214,8 @@ class MydbPage(ProjectPage):
             yield verbatim(milestone_text.optional_lines(self._verdict, self._context.columns))
         yield said(self._done_sentence(), "bold")
         yield Group([*self._ways_on(), *self._questions_button()], tight=True)
+        if self._verdict is not None and (skipped := [*milestone_blocks.skipped_list(self._verdict)]):
+            yield Group(skipped, tight=True)
         yield navigation_buttons.other_ways(
             Button(
                 "Run the servers with my code", self._run, "See your code in our pictures.", optional=True
@@ -226,6 +235,7 @@ class MydbPage(ProjectPage):
             yield Fold(
                 f"All {len(self._task.required_milestones)} milestones", Unfold(MILESTONES_FOLD), [rules]
             )
+            yield Button("Open an earlier milestone", CallPage(self._show_milestones), optional=True)
         yield from super()._others()
         checks = self._verdict.checks if self._verdict else ()
         if measured := [check.measurement for check in checks if check.passed and check.measurement]:
@@ -244,13 +254,22 @@ class MydbPage(ProjectPage):
         back = Button("Back to my code", CallPage(self._context.pop))
         self._context.push(BookPage("task", [*self._letter, back]))
 
+    def _show_milestones(self) -> None:
+        place, folder = checkpoints.place(self._mine, self._of), self._task.path.parent
+        folds = milestone_blocks.reached_folds(self._task.milestones, place, folder)
+        back = Button("Back to my code", CallPage(self._context.pop))
+        self._context.push(
+            BookPage("milestones", [Heading("The milestones that you have reached"), folds, back])
+        )
+
     def _hints_page(self) -> HintsPage:
         if self._verdict is None or (self._checking and self._verdict.progress.current is None):
             raise UserError("Your file is being checked. Try again in a moment")
-        milestone = self._now_checking() or milestone_to_help_with(self._verdict)
-        return HintsPage(
-            self._context, self._mine, self._of, self._task.milestone_hints(milestone.name), milestone
-        )
+        if milestone := self._now_checking():
+            tips = Tips(self._task.milestone_hints(milestone.name), milestone)
+        else:
+            tips = tips_for(self._verdict, text_in(self._watcher.piece))
+        return HintsPage(self._context, self._mine, self._of, tips)
 
     def _watch_failure(self) -> None:
         if self._verdict is not None and self._verdict.passed and not self._checking:
