@@ -39,6 +39,7 @@ export class DesignPictures {
     const onclick = () => {
       this.chosen = subject === this.subject ? null : subject;
       this.draw();
+      this.element.scrollIntoView({ block: "nearest" });
     };
     return Object.assign(element("button", "", title), { type: "button", value: subject, onclick });
   }
