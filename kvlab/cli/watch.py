@@ -83,7 +83,7 @@ class Progress(msgspec.Struct, frozen=True):
             keys["p"] = "play"
         if self.verdict.passed:
             if self.chapter.solution_file:
-                keys["s"] = "our solution"
+                keys["o"] = "our solution"
             if current_milestone(self.verdict):  # the optional one
                 keys["h"] = "tip"
         elif self.chapter.milestones:
@@ -200,7 +200,7 @@ class Progress(msgspec.Struct, frozen=True):
 def keys_of(way: Way) -> dict[str, str]:
     """Return the keys of the path, and what they do."""
     keys = {"n": "next step"} if way.is_done and way.on is not None else {}
-    return keys | ({"S": "skip"} if way.skip is not None else {})
+    return keys | ({"s": "skip"} if way.skip is not None else {})
 
 
 @click.command("watch")
@@ -266,7 +266,7 @@ def _without_code(you: Reader, stop: Stop) -> Stop | None:
     while (key := keyboard.pressed(LOOK_S)) not in (*keys, keyboard.END):
         pass
     if key != "n":
-        return way.skip if key == "S" else None
+        return way.skip if key == "s" else None
     if way.is_done:
         return way.on
     if stop.step is Step.LEARN:
@@ -313,7 +313,7 @@ def _watch(watcher: PieceWatcher) -> Stop | None:
             missing = key != "\n"  # Enter looks again
         elif now is None or key not in (*now.unlisted_keys, *now.keys):
             continue
-        elif key in ("n", "S") and now.way is not None:
+        elif key in ("n", "s") and now.way is not None:
             return now.way.on if key == "n" else now.way.skip
         elif key == "p":
             from kvlab.cli.play_level import play_verdict  # a check doesn't wait for the game's imports

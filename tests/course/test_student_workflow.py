@@ -227,7 +227,7 @@ def test_saving_shows_the_verdict_and_n_opens_the_next_step(mine: Workspace, wat
     mine.piece(CHAPTERS[1]).write_text(solution)
     passed = watching.until("q: quit")
     assert "all 16 checks pass" in passed
-    assert "n: next step   S: skip" in passed
+    assert "n: next step   s: skip" in passed
     assert mine.built() == [1]
     watching.press("n")
     assert "Chapter 1, step 4 of 4: Repair" in watching.until("q: quit")

@@ -423,10 +423,10 @@ def stand(*outcomes: CheckOutcome, in_project: bool = False) -> Progress:
 
 
 def test_watch_shows_only_the_keys_that_work_now() -> None:
-    assert list(stand(CheckOutcome.TO_DO, CheckOutcome.TO_DO).keys) == ["enter", "S", "h", "q"]
-    assert list(stand(CheckOutcome.FAILED, CheckOutcome.FAILED).keys) == ["enter", "S", "h", "a", "q"]
-    assert list(stand(CheckOutcome.PASSED).keys) == ["enter", "n", "S", "s", "q"]
-    assert list(stand(CheckOutcome.PASSED, in_project=True).keys) == ["enter", "s", "q"]
+    assert list(stand(CheckOutcome.TO_DO, CheckOutcome.TO_DO).keys) == ["enter", "s", "h", "q"]
+    assert list(stand(CheckOutcome.FAILED, CheckOutcome.FAILED).keys) == ["enter", "s", "h", "a", "q"]
+    assert list(stand(CheckOutcome.PASSED).keys) == ["enter", "n", "s", "o", "q"]
+    assert list(stand(CheckOutcome.PASSED, in_project=True).keys) == ["enter", "o", "q"]
 
 
 def test_first_screen_says_that_no_check_passes_yet() -> None:

@@ -35,7 +35,7 @@ def single_keys() -> Iterator[None]:
 
 
 def pressed(seconds: float) -> str:
-    """Wait this long for a key, and return it in lower case, except for S.
+    """Wait this long for a key, and return it in lower case.
 
     "": none, or one that has no character. Bytes that aren't UTF-8 become U+FFFD.
     """
@@ -61,8 +61,7 @@ def _read(seconds: float) -> str:
         typed = typed and (typed.strip() or b"\n")
     if typed.startswith(b"\x1b"):
         return ""
-    key = typed.decode(errors="replace")[:1]
-    return key if key == "S" else key.lower() or END
+    return typed.decode(errors="replace")[:1].lower() or END
 
 
 def forget_keys() -> None:
