@@ -31,6 +31,16 @@ def test_run_opens_on_the_chapters_picture_and_shows_keys_as_text(page: Page) ->
     expect(pictures.locator("table")).to_have_count(0)
 
 
+def test_picture_opens_in_view(page: Page) -> None:
+    page.set_viewport_size({"width": 1280, "height": 640})
+    open_page(page, "exercises/?chapter=mydb-4")
+    write(page, RING)
+    button(page, "Run").click()
+    button(page, "Copies").click(timeout=PATIENCE_MS)
+    button(page, "Ring").click()
+    expect(page.locator(".kv-design-panel")).to_be_in_viewport(ratio=0.9)
+
+
 def test_pictures_of_the_shop_follow_its_slider(quiet_page: Page) -> None:
     page = quiet_page
     page.emulate_media(reduced_motion="reduce")
