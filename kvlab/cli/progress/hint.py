@@ -92,4 +92,4 @@ def _fitting_tips(mine: Workspace, of: Exercise) -> Tips:
 def _show_changes(changes: Changes) -> None:
     say(f"\n{CHANGES_TITLE}\n", bold=True)
     say(f"{changes.words}\n")
-    show_lines([*((row, _DIFF_COLORS.get(row[:1], "")) for row in changes.diff), ("", "")])
+    show_lines((row, _DIFF_COLORS.get(row[:1], "")) for row in changes.diff)
