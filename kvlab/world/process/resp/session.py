@@ -22,6 +22,8 @@ from kvlab.world.process.wire import LOOPBACK
 
 T = TypeVar("T")
 
+CLIENT = "Redis client"
+"""The client's name in events."""
 TURN_S = 0.01
 """How long one client can keep the node busy before others get a turn."""
 CONTEXTS_MAX = 10_000
@@ -128,7 +130,7 @@ class RedisSession:
     def get(self, key: Key, r: int | None = None) -> Work[Copy | None]:
         """Read a key. A command that shows the client what is there also calls `shown`."""
         work = self.host.get(key, r)
-        return self.host.operation("get", key, None, work) if self.host.watched else work
+        return self.host.operation("get", key, None, work, client=CLIENT) if self.host.watched else work
 
     def shown(self, key: Key, found: object) -> None:
         """Remember what the client has seen of a key. Its next write replaces that, and nothing else."""
@@ -146,7 +148,7 @@ class RedisSession:
         work = self.host.put(key, item, w, seen)
         if self.host.watched:
             clock = seen if self.host.stage.has_clocks else None
-            work = self.host.operation("put", key, item.value, work, seen=clock)
+            work = self.host.operation("put", key, item.value, work, client=CLIENT, seen=clock)
         return self._remembered(key, work) if self.contexts else work
 
     def write(self, write: Write) -> Work[Decided]:
@@ -155,7 +157,7 @@ class RedisSession:
         if not self.host.watched:
             return work
         kind = "delete" if write.value is None and write.add is None else "put"
-        return self.host.operation(kind, write.key, write.value, work, write=write)
+        return self.host.operation(kind, write.key, write.value, work, client=CLIENT, write=write)
 
     async def _remembered(self, key: Key, work: Work[T]) -> T:
         written = await work
@@ -166,6 +168,8 @@ class RedisSession:
         """Delete what this client has seen, or what `context` names. Otherwise delete all."""
         seen = self._seen.get(key, NOTHING) if context is None else context
         work = self.host.delete(key, w, seen)
-        deleted = await (self.host.operation("delete", key, None, work) if self.host.watched else work)
+        if self.host.watched:
+            work = self.host.operation("delete", key, None, work, client=CLIENT)
+        deleted = await work
         self._seen.pop(key, None)  # not earlier: another try after an error must delete the same
         return deleted
