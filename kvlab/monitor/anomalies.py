@@ -8,8 +8,9 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from kvlab.check.durability import no_lost_writes, no_resurrection
-from kvlab.check.history import Judgement, Operation, known_to
+from kvlab.check.history import Judgement, Operation, known_to, sources_of
 from kvlab.check.siblings import all_siblings, repeats_a_value
+from kvlab.errors import Outcome
 
 
 class Anomaly(NamedTuple):
@@ -33,6 +34,25 @@ def anomaly_of(read: Operation, writes: Sequence[Operation], *, is_whole: bool) 
         if judgement.missed is not None:
             return Anomaly(judgement.missed, _revived_value(judgement))
     return None
+
+
+def may_be_revived(read: Operation, writes: Sequence[Operation], *, is_whole: bool) -> bool:
+    """Return whether the read may have found a replaced value, which `anomaly_of` can't tell for certain."""
+    known = known_to(read, writes)
+    if is_whole and not repeats_a_value(known):
+        return False
+    acknowledged = [write for write in known if write.outcome is Outcome.OK]
+    return any(
+        all(
+            any(_replaces(later, source) for later in acknowledged)
+            for source in sources_of(value, read, known)
+        )
+        for value in read.found
+    )
+
+
+def _replaces(later: Operation, write: Operation) -> bool:
+    return write.value in (later.replaces or ()) and write.start_ms < later.start_ms
 
 
 def missed_write(read: Operation, known: Sequence[Operation]) -> Operation | None:

@@ -28,6 +28,14 @@ class Contract(msgspec.Struct, frozen=True):
     keys_max: int | None = None
     """With more keys, the store may evict some."""
 
+    def makes(self, guarantee: str, config: ClusterConfig) -> bool:
+        """Return whether a cluster with these settings has this guarantee, at least without faults."""
+        return any(_of_a_stage(one).made(config) for one in self.promises if one.guarantee == guarantee)
+
+
+def _of_a_stage(promise: Promised) -> StagePromise:
+    return StagePromise(0, *msgspec.structs.astuple(promise))
+
 
 def declared_contract(config: ClusterConfig) -> Contract:
     """Return what the cluster's stage or design declares."""
@@ -58,7 +66,7 @@ class Ruling(NamedTuple):
 
 def verdict_of(contract: Contract, situation: Situation) -> Ruling:
     """Return the promise that is broken, or else the most telling reason why none is."""
-    promises = [StagePromise(0, *msgspec.structs.astuple(one)) for one in contract.promises]
+    promises = [_of_a_stage(one) for one in contract.promises]
     promises = [one for one in promises if one.guarantee in situation.breaks and one.under is not None]
     at_once = [one for one in promises if one.guarantee in (OWN, LINEAR)]
     in_force = [one for one in promises if one.made(situation.config) and not _uncovered(one, situation)]
@@ -67,11 +75,21 @@ def verdict_of(contract: Contract, situation: Situation) -> Ruling:
     by_settings = _by_settings(at_once or promises, situation.config)
     if by_settings and not situation.is_lost:
         return by_settings
-    if in_force:
+    if in_force or _is_due_to_the_cut(promises, at_once, situation):
         return Ruling("ongoing", situation.ongoing) if situation.ongoing else Ruling("recovery")
     if fault := next(filter(None, (_uncovered(one, situation) for one in promises)), ""):
         return Ruling("fault", fault)
     return by_settings or _by_settings(promises, situation.config) or Ruling("no promise")
+
+
+def _is_due_to_the_cut(
+    promises: Sequence[StagePromise], at_once: Sequence[StagePromise], situation: Situation
+) -> bool:
+    """Return whether a cut explains the anomaly by itself. Then it's a better reason than any older fault."""
+    if situation.ongoing != Fault.PARTITION or situation.is_lost:
+        return False
+    covering = [one for one in promises if one.holds(situation.config, [Fault.PARTITION])]
+    return bool(covering) and not any(one in at_once for one in covering)
 
 
 def _uncovered(promise: StagePromise, situation: Situation) -> str:

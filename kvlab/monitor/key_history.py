@@ -1,13 +1,18 @@
-"""KeyHistory: the recent writes of one key. It needs the same memory after any number of them."""
+"""KeyHistory: what has happened to one key lately. It needs the same memory after any number of writes."""
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from math import inf
 from typing import NamedTuple
 
 from kvlab.check.history import Operation
 from kvlab.errors import Outcome
-from kvlab.messages import OpId
+from kvlab.messages import NodeId, OpId
+from kvlab.monitor.fault_log import DATA_LOSS
+from kvlab.monitor.read_order import ReadOrder
+from kvlab.script.client import Begun
+from kvlab.trace.events import Hinted, Stored
 
 WRITES_MAX = 32
 """Acknowledged writes to keep, and as many unknown ones."""
@@ -17,6 +22,17 @@ class AcknowledgedWrite(NamedTuple):
     operation: Operation
     op: OpId
     w: int | None  # None: that of the cluster
+
+
+@dataclass
+class LostDisk:
+    """A server has lost its copy of the key. `node` is "" if only a value or a hint was lost."""
+
+    node: NodeId
+    fault: str
+    at_ms: float
+    refilled_ms: float = inf
+    """When it stored the key again."""
 
 
 class KeyHistory:
@@ -29,10 +45,22 @@ class KeyHistory:
         """When the last write ended that we have forgotten."""
         self.has_gaps = False
         """Whether a write is missing here that could explain any answer."""
+        self.has_expiry = False
+        """Whether a write has had a time to live."""
+        self.running: list[Begun] = []
+        """The writes that have no answer yet."""
+        self.reads = ReadOrder()
+        self.servers: set[NodeId] = set()
+        """Those that have taken part in a request."""
+        self.keepers: set[NodeId] = set()
+        """Those that have, or may have, saved something about the key."""
+        self.lost_disks: list[LostDisk] = []
+        self._has_overlap = False  # the last acknowledged write was concurrent with the one before
         self._current: set[bytes] = set()  # the acknowledged values that no acknowledged write has replaced
 
     def add(self, write: Operation, op: OpId, w: int | None) -> None:
         """Note a write that has ended."""
+        self.has_expiry |= write.mortal
         if write.outcome is Outcome.OK:
             self._add_acknowledged(AcknowledgedWrite(write, op, w))
         elif write.outcome is Outcome.UNKNOWN and len(self.unknown) < WRITES_MAX:
@@ -41,6 +69,7 @@ class KeyHistory:
             self.has_gaps = True
 
     def _add_acknowledged(self, write: AcknowledgedWrite) -> None:
+        self._has_overlap = any(not last.operation.before(write.operation) for last in self.acknowledged[-1:])
         self.acknowledged.append(write)
         if len(self.acknowledged) > WRITES_MAX:
             self.forgotten_ms = self.acknowledged.pop(0).operation.end_ms
@@ -52,17 +81,45 @@ class KeyHistory:
         if value is not None:
             self._current.add(value)
 
+    def note_copy(self, event: Stored | Hinted) -> None:
+        self.keepers.add(event.node)
+        if isinstance(event, Stored):
+            for disk in self.lost_disks:
+                if disk.node == event.node:
+                    disk.refilled_ms = min(disk.refilled_ms, event.at_ms)
+        elif event.what == "expired":
+            self.lose_disk(LostDisk(NodeId(""), DATA_LOSS, event.at_ms))
+
+    def lose_disk(self, disk: LostDisk) -> None:
+        self.lost_disks = [*self.lost_disks, disk][-WRITES_MAX:]
+
+    @property
+    def is_sequential(self) -> bool:
+        """Whether the order of the last writes is certain. Then a read can't reveal anything about it."""
+        return not (self.running or self.unknown or self._has_overlap)
+
     def is_current(self, found: tuple[bytes, ...]) -> bool:
-        """Return whether a read has found just what the last writes have left. Then it needs no checker."""
-        return self._current == set(found)
+        """Return whether a read has found just what the last writes have left."""
+        return len(self._current) == len(found) and self._current == set(found)
+
+    def has_left(self, write: Operation) -> bool:
+        """Return whether this write's value is one that no acknowledged write has replaced."""
+        return write.value in self._current
 
     def writes(self) -> list[Operation]:
         return [*(write.operation for write in self.acknowledged), *self.unknown]
 
     def writes_since(self, found: tuple[bytes, ...]) -> list[Operation]:
         """Leave out the writes that ended before all of these values. Without siblings, they don't matter."""
-        places = (place for place, write in enumerate(self.acknowledged) if write.operation.value in found)
-        return [*(write.operation for write in self.acknowledged[next(places, 0) :]), *self.unknown]
+        writes = [write.operation for write in self.acknowledged]
+        oldest = min(
+            (one for one in writes if one.value in found), key=lambda one: one.start_ms, default=None
+        )
+        if oldest is None or any(write.value in found for write in self.unknown):
+            return self.writes()
+        return [*(write for write in writes if not write.before(oldest)), *self.unknown]
 
     def details_of(self, write: Operation) -> AcknowledgedWrite:
-        return next(one for one in self.acknowledged if one.operation is write)
+        """A write without an ok has none."""
+        unknown = AcknowledgedWrite(write, OpId(""), None)
+        return next((one for one in self.acknowledged if one.operation is write), unknown)

@@ -1,4 +1,4 @@
-"""Put an anomaly and a tally into words. The caller says how to show a value."""
+"""Put an anomaly and a tally into words. The caller says how to show a client and a value."""
 
 from __future__ import annotations
 
@@ -11,7 +11,8 @@ from kvlab.promises import Fault
 from kvlab.trace.events import AnomalyFound
 from kvlab.trace.tally import Tally
 
-INCOMPLETE = "some reads not checked"
+UNCHECKED = "not checked"
+INCOMPLETE = f"some reads {UNCHECKED}"
 
 AFTER: dict[str, str] = {
     Fault.DELAY: "with slow messages",
@@ -37,12 +38,27 @@ DURING: dict[str, str] = AFTER | {
 
 def mark_of(anomaly: AnomalyFound) -> str:
     """Return the words that stand in place of "read" on a customer's card."""
+    if anomaly.kind != "missed":
+        return anomaly.kind
     return "lost write" if anomaly.is_lost else "old value"
 
 
-def what_is_wrong(anomaly: AnomalyFound, writer: str, show: Callable[[bytes], str]) -> str:
+def is_wrong(anomaly: AnomalyFound) -> bool:
+    """Return whether the answer itself is wrong. After an allowed overwrite, it's what the store has."""
+    return anomaly.kind != "overwritten" or not anomaly.excuse
+
+
+def sign_of(anomaly: AnomalyFound) -> str:
+    return "✗" if is_wrong(anomaly) else "!"
+
+
+def what_is_wrong(anomaly: AnomalyFound, name: Callable[[str], str], show: Callable[[bytes], str]) -> str:
     """Name the write that the answer disagrees with. This follows a sentence with the answer."""
-    write = f"{writer}'s delete" if anomaly.value is None else f"{writer}'s {show(anomaly.value)}"
+    write = f"{name(anomaly.writer)}'s {'delete' if anomaly.value is None else show(anomaly.value)}"
+    if anomaly.kind == "overwritten":
+        return f"{write} got an ok, but {name(anomaly.by)} overwrote it without seeing it."
+    if anomaly.kind == "went back":
+        return f"That goes back in time: another read had found {write}."
     if anomaly.revived is not None:
         return f"But {write} had replaced {show(anomaly.revived)}."
     if anomaly.is_lost:
@@ -65,11 +81,23 @@ def verdict(anomaly: AnomalyFound, config: ClusterConfig) -> str:
             return f"{store} may do that {DURING.get(detail, 'during a fault')}."
         case "recovery":
             return f"{store} may take time to catch up."
+        case "no promise" if anomaly.kind == "overwritten":
+            return "That breaks no promise: only one write can win."
         case "no promise":
             return f"{store} doesn't promise better."
     if config.own_code is not None:
         return "Your code broke this chapter's promise."
     return f"{store} broke its promise{f' of {detail}' if detail else ''}."
+
+
+def count_texts(tally: Tally) -> dict[str, str]:
+    """Return the parts of the row that keeps count, by their words."""
+    texts = {word: f"{count} {word}" for word, count in counts(tally).items()}
+    if tally.overwritten:
+        texts["lost"] += (
+            " (overwritten)" if tally.overwritten == tally.lost else f" ({tally.overwritten} overwritten)"
+        )
+    return texts
 
 
 def counts(tally: Tally) -> dict[str, int]:

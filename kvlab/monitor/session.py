@@ -4,14 +4,15 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter, defaultdict
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from functools import cached_property
 from math import inf
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from kvlab.check.durability import is_stale
-from kvlab.check.history import Operation, Verdict, known_to
+from kvlab.check.history import Operation, Verdict, known_to, sources_of
 from kvlab.check.sessions import read_your_writes
 from kvlab.config import ClusterConfig
 from kvlab.copies import Key
@@ -20,12 +21,15 @@ from kvlab.facts.operation_requests import requests_of
 from kvlab.facts.stale_replicas import copies_of, values_on
 from kvlab.messages import NodeId, OpId
 from kvlab.monitor import fault_log
-from kvlab.monitor.anomalies import Anomaly, anomaly_of, missed_write
+from kvlab.monitor.anomalies import Anomaly, anomaly_of, may_be_revived, missed_write
+from kvlab.monitor.causes import CauseFinder
 from kvlab.monitor.contract import Contract, Ruling, Situation, declared_contract, verdict_of
-from kvlab.monitor.key_history import AcknowledgedWrite, KeyHistory
-from kvlab.promises import BACK, LINEAR, LOST, OWN, SIBLINGS
-from kvlab.script.client import NOTHING, SeenValues
-from kvlab.script.commands import Command, Delete, Get, Put
+from kvlab.monitor.fault_log import DATA_LOSS, TIMEOUT, Incident, at_server
+from kvlab.monitor.key_history import AcknowledgedWrite, KeyHistory, LostDisk
+from kvlab.monitor.overwrites import Overwrites
+from kvlab.promises import BACK, LINEAR, LOST, OWN, SIBLINGS, Fault
+from kvlab.script.client import NOTHING, Begun, SeenValues
+from kvlab.script.commands import Command, Delete, Get, Put, Restart, Rot
 from kvlab.script.session import ScriptSession
 from kvlab.script.step_result import Step
 from kvlab.trace import events as e
@@ -33,18 +37,27 @@ from kvlab.trace.cluster_state import Model
 from kvlab.trace.operation import TracedOperation
 from kvlab.world.control_messages import Result
 from kvlab.world.event_emitter import NO_OP
+from kvlab.world.sim import SimWorld
 from kvlab.world.world import World
 
 LATE_EVENTS_MS = 200.0
 """Time until a real node has reported what it stores."""
 TIMESTAMP_MS = 1.0
 """Writes that begin this close to each other may get the same timestamp. Then either may win."""
-INVOLVING = frozenset((e.OpStarted, e.Stored, e.Hinted, e.Saved))
-WATCHED = INVOLVING | fault_log.EVENTS | {e.Delivered, e.EventsLost, e.Removed, e.NodeReady}
+WATCHED = fault_log.EVENTS | {e.OpStarted, e.Delivered, e.Stored, e.Hinted, e.Removed, e.EventsLost}
+
+
+class Finding(NamedTuple):
+    """An anomaly, and the guarantees that forbid it."""
+
+    anomaly: Anomaly
+    breaks: tuple[str, ...]
+    kind: e.AnomalyKind = "missed"
+    by: str = ""
 
 
 class MonitoredSession(ScriptSession):
-    """`model` must follow the world's events. `contract_for` runs at the first anomaly, if there is one."""
+    """`model` must follow the world's events. `contract_for` runs only if a read isn't plainly right."""
 
     def __init__(
         self,
@@ -57,10 +70,10 @@ class MonitoredSession(ScriptSession):
         super().__init__(world, history_max=history_max)
         self._model, self._contract_for = model, contract_for
         self._keys: defaultdict[Key, KeyHistory] = defaultdict(KeyHistory)
-        self._faults = fault_log.FaultLog(durable=world.config.durable)
+        self._faults = fault_log.FaultLog(model)
+        self._overwrites: dict[Key, Overwrites] = {}
         self._is_real = world.kind == "process"
         self._sent: Counter[tuple[Key, bool, bytes | None]] = Counter()  # but not yet reported by their node
-        self._involved: set[NodeId] = set()  # they have stored something, or taken part in a request
         self._shared_keys: set[Key] = set()  # a Redis client has written them
         self._last_verdict: tuple[Situation, Ruling] | None = None
         self._has_gaps = self._had_data = self._is_incomplete = False
@@ -79,13 +92,23 @@ class MonitoredSession(ScriptSession):
     async def _do(self, command: Command, at_ms: float, line: int) -> Step:
         was_up = set(self.world.up())
         step = await super()._do(command, at_ms, line)
-        stage = self.world.stage
-        # Without a ring, each node may have something that it must remember, such as its vote.
-        had_data = not (stage.ring or stage.places) or bool((self._involved - was_up) & set(self.world.up()))
-        self._faults.note_command(
-            command, self.world.at_ms(), had_data=had_data or self._had_data or self._has_gaps
-        )
+        now_ms = self.world.at_ms()
+        self._faults.note_command(command, now_ms)
+        self._note_held()
+        if isinstance(command, Restart):
+            for node in set(self.world.up()) - was_up:
+                self._note_restart(node, command)
+        elif isinstance(command, Rot):
+            self._keys[command.key].lose_disk(LostDisk(NodeId(""), DATA_LOSS, now_ms))
         return step
+
+    async def operate(self, command: Put | Get | Delete) -> Result:
+        stage = self.world.stage
+        may_overwrite = not (stage.contexts or stage.mirrored)  # stage 2 reports that itself
+        result = await super().operate(command)
+        if may_overwrite:
+            self._overwrites.setdefault(command.key, Overwrites()).note(self.history[-1], result.op)
+        return result
 
     async def run(
         self,
@@ -99,20 +122,25 @@ class MonitoredSession(ScriptSession):
         needs = (command.r or self.r) if isinstance(command, Get) else (getattr(command, "w", None) or self.w)
         if self._is_real and not self._has_gaps:
             self._sent[request] += 1
+        history, begun = self._keys[command.key], Begun(command, via, seen, self._begin_ms())
+        if not is_read:
+            history.running.append(begun)
         try:
             result = await super().run(command, via, seen, op)
         except asyncio.CancelledError:
-            self._keys[command.key].has_gaps |= not is_read
+            history.has_gaps |= not is_read
             raise
+        finally:
+            if not is_read:
+                history.running.remove(begun)
         operation = self.history[-1]
+        history.servers.add(result.via)
         if self._is_real:
             self._note_real(result, request)
         if operation.is_write:
-            self._keys[command.key].add(self._with_ties(operation), result.op, needs)
-        elif (
-            is_read and result.outcome is Outcome.OK and not self._keys[command.key].is_current(result.values)
-        ):
-            self._check(operation, result, needs)
+            history.add(self._with_ties(operation), result.op, needs)
+        elif is_read and result.outcome is Outcome.OK:
+            self._check(operation, result.op, needs)
         return result
 
     def _with_ties(self, write: Operation) -> Operation:
@@ -125,7 +153,7 @@ class MonitoredSession(ScriptSession):
         if result.error == NodeDown.__name__:
             self._is_ours(request)  # no node will report it
         elif result.took_ms >= self.world.config.timeout_ms:
-            self._faults.note_timeout(self.world.at_ms())
+            self._faults.note(Incident(TIMEOUT), self.world.at_ms())
 
     def _is_ours(self, request: tuple[Key, bool, bytes | None]) -> bool:
         """Return whether we have sent such a request, and cross it off."""
@@ -135,82 +163,173 @@ class MonitoredSession(ScriptSession):
         return count > 0
 
     def _watch(self, event: e.AnyEvent) -> None:
-        """Follow the faults, and notice what Redis clients or an earlier run have done."""
+        """Follow the faults and each key's servers. Notice what Redis clients or an earlier run have done."""
         if type(event) not in WATCHED:
             return
-        if type(event) in INVOLVING or (type(event) is e.Delivered and event.op):
-            self._involved.add(event.node)
-        if type(event) is e.OpStarted:
-            is_read = event.kind == "get"
-            if self._is_real and not self._is_ours((event.key, is_read, event.value)):
-                if is_read:
-                    self._report_incomplete()
-                else:
-                    self._shared_keys.add(event.key)
-        elif type(event) in fault_log.EVENTS:
-            self._faults.note_event(event)
+        if type(event) is e.Delivered:
+            if event.op and (operation := self._model.operations.get(event.op)) is not None:
+                self._note_delivery(event.node, operation)
+        elif type(event) is e.OpStarted:
+            self._note_start(event)
+        elif type(event) is e.Stored or type(event) is e.Hinted:
+            if (history := self._keys.get(event.key)) is not None:  # Redis clients may write any number
+                history.note_copy(event)
         elif type(event) is e.EventsLost or (type(event) is e.Removed and event.why == "flushed"):
             self._has_gaps = True
-        elif type(event) is e.NodeReady and event.kept_keys and not self.history:
-            self._had_data = True
+        else:
+            self._faults.note_event(event)
+            if type(event) is e.NodeReady and event.kept_keys and not self.history:
+                self._had_data = True
+            elif type(event) is e.NodeLeft and not event.handed_over:  # its copies go with it
+                self._lose_disk(event.node, Fault.AMNESIA)
 
-    # -- a read that isn't plainly right -------------------------------------------------------------
+    def _note_delivery(self, node: NodeId, operation: TracedOperation) -> None:
+        if (history := self._keys.get(operation.key)) is None:
+            return
+        history.servers.add(node)
+        if self._model.is_design and operation.kind != "get" and node != operation.via:
+            history.keepers.add(node)  # it may save a hint, and no event says so
 
-    def _check(self, read: Operation, result: Result, r: int | None) -> None:
-        history, config = self._keys[read.key], self.world.config
-        running = (one for one in self._running if one.command.key == read.key)
-        writes = [
-            *(history.writes() if self.world.stage.contexts else history.writes_since(read.found)),
-            *(one for one in (self._recorded(one, None) for one in running) if one.is_write),
-        ]
-        is_foreign = read.key in self._shared_keys or not _explain(writes, read)
-        merges_values = config.resolve not in ("siblings", "newest")
-        if self._has_gaps or history.has_gaps or is_foreign or merges_values:
-            self._report_incomplete()
-            return
-        is_whole = history.forgotten_ms == -inf and not self._had_data
-        if (anomaly := anomaly_of(read, writes, is_whole=is_whole)) is None:
-            return
+    def _note_start(self, event: e.OpStarted) -> None:
+        is_read = event.kind == "get"
+        if self._is_real and not self._is_ours((event.key, is_read, event.value)):
+            if is_read:
+                self._report_incomplete()
+            else:
+                self._shared_keys.add(event.key)
+
+    def _note_restart(self, node: NodeId, command: Restart) -> None:
+        self._faults.note(at_server(Fault.RESTART, node), self.world.at_ms())
+        if command.backup:
+            self._lose_disk(node, Fault.BACKUP)
+        elif command.empty or not self.world.config.durable:
+            self._lose_disk(node, Fault.AMNESIA)
+
+    def _lose_disk(self, node: NodeId, fault: Fault) -> None:
+        stage, now_ms = self.world.stage, self.world.at_ms()
+        # Without a ring, each node may have something that it must remember, such as its vote.
+        if not (stage.ring or stage.places) or self._had_data:
+            self._faults.note(at_server(fault, node), now_ms)
+        # A design's coordinator may save a counter, and no event says for which key.
+        may_save_more = stage.calls and stage.contexts
+        for history in self._keys.values():
+            if node in history.keepers or (may_save_more and node in history.servers):
+                history.lose_disk(LostDisk(node, fault, now_ms))
+
+    def _note_held(self) -> None:
+        if isinstance(self.world, SimWorld):
+            self._faults.note_held(list(_held_in(self.world)), self.world.at_ms())
+
+    # -- reads -----------------------------------------------------------------------------------------
+
+    def _check(self, read: Operation, op: OpId, r: int | None) -> None:
+        """Report that the answer is right, or what is wrong with it, or that we can't tell."""
+        history = self._keys[read.key]
+        is_current = history.is_current(read.found)
+        if self._has_unknown_writes(read.key, is_current=is_current):
+            return self._report_incomplete()
+        finding, writes = None, []
+        if not (is_current and history.is_sequential and not history.has_expiry):
+            writes = self._writes_for(read)
+            if not _explain(writes, read):
+                return self._report_incomplete()
+            if finding := self._finding(read, writes, is_current=is_current):
+                if self._may_be_right(finding, history):
+                    return self._report_incomplete()
+            elif not is_current and self._may_be_wrong(read, writes):
+                return self._report_incomplete()
+            else:
+                history.reads.note(read, writes)
+        if finding := finding or self._overwrite(read):
+            return self._report(finding, read, op, writes, r)
+        return self.world.tell(e.ReadChecked(self.world.at_ms(), NodeId(read.via), op))
+
+    def _has_unknown_writes(self, key: Key, *, is_current: bool) -> bool:
+        """Return whether the key may have a value that no write in its history has."""
+        history = self._keys[key]
+        merges_values = self.world.config.resolve not in ("siblings", "newest") and not is_current
+        is_inherited = self._had_data and not history.acknowledged
+        return self._has_gaps or history.has_gaps or key in self._shared_keys or merges_values or is_inherited
+
+    def _may_be_wrong(self, read: Operation, writes: list[Operation]) -> bool:
+        """Return whether the checkers have let a doubtful answer pass, because they have no proof."""
+        if len(read.found) > 1 and not self.world.stage.contexts:
+            return True
+        history = self._keys[read.key]
+        living = (write for write in writes if write.mortal and write.expires_ms > read.end_ms)
+        if any(history.has_left(write) and write.value not in read.found for write in living):
+            return True
+        return may_be_revived(read, writes, is_whole=self._is_whole(history))
+
+    def _writes_for(self, read: Operation) -> list[Operation]:
+        history = self._keys[read.key]
+        ended = history.writes() if self.world.stage.contexts else history.writes_since(read.found)
+        return [*ended, *(self._recorded(begun, None) for begun in history.running)]
+
+    def _is_whole(self, history: KeyHistory) -> bool:
+        return history.forgotten_ms == -inf and not self._had_data
+
+    def _finding(self, read: Operation, writes: list[Operation], *, is_current: bool) -> Finding | None:
+        history = self._keys[read.key]
+        if not is_current and (anomaly := anomaly_of(read, writes, is_whole=self._is_whole(history))):
+            return Finding(anomaly, self._guarantees_against(anomaly, read, writes))
+        conflict = history.reads.conflict(read, writes)
+        if conflict is None or not (conflict.is_newer or self._is_linearizable):
+            return None
+        return Finding(Anomaly(conflict.write), (LINEAR,), "went back" if conflict.was_found else "missed")
+
+    def _overwrite(self, read: Operation) -> Finding | None:
+        """If a store is linearizable, a write that comes later may replace any other."""
+        overwrites = self._overwrites.get(read.key)
+        found = overwrites and overwrites.found_by(read, self._model)
+        if not found or self._is_linearizable:
+            return None
+        return Finding(Anomaly(found.lost), (SIBLINGS,), "overwritten", _client_of(found.by))
+
+    @cached_property
+    def _is_linearizable(self) -> bool:
+        return self._contract.makes(LINEAR, self.world.config)
+
+    def _may_be_right(self, finding: Finding, history: KeyHistory) -> bool:
+        """Return whether an eviction, or a write that we have forgotten, may explain the answer."""
         keys_max = self._contract.keys_max
         written = sum(bool(one.acknowledged or one.unknown) for one in self._keys.values()) if keys_max else 0
-        may_evict = config.memory_bytes is not None or (keys_max is not None and written > keys_max)
-        if may_evict or anomaly.write.start_ms <= history.forgotten_ms:
-            self._report_incomplete()
-        else:
-            self._report(anomaly, history.details_of(anomaly.write), read, result.op, writes, r)
+        may_evict = self.world.config.memory_bytes is not None or (
+            keys_max is not None and written > keys_max
+        )
+        return may_evict or finding.anomaly.write.start_ms <= history.forgotten_ms
 
     def _report(
-        self,
-        anomaly: Anomaly,
-        write: AcknowledgedWrite,
-        read: Operation,
-        op: OpId,
-        writes: list[Operation],
-        r: int | None,
+        self, finding: Finding, read: Operation, op: OpId, writes: list[Operation], r: int | None
     ) -> None:
-        config, faults, now_ms = self.world.config, self._faults, self.world.at_ms()
-        if self._has_slow_messages:
-            faults.note_slow_messages()
-        ongoing, recovered_ms = faults.ongoing(self._model), now_ms - self._contract.recovery_ms
-        is_calm = not ongoing and faults.last_ms < recovered_ms
-        is_old = write.operation.end_ms < recovered_ms
-        is_lost = anomaly.revived is None and self._is_lost(write, read, writes, is_calm and is_old)
+        config, now_ms, history = self.world.config, self.world.at_ms(), self._keys[read.key]
+        missed, revived, recovery_ms = (
+            finding.anomaly.write,
+            finding.anomaly.revived,
+            self._contract.recovery_ms,
+        )
+        write = history.details_of(missed)
+        self._note_held()
+        causes = CauseFinder(self._model, history, read, missed, writes, recovery_ms).causes(self._faults)
+        is_calm = not causes.ongoing and causes.last_ms < now_ms - recovery_ms
+        is_old = missed.end_ms < now_ms - recovery_ms
+        is_lost = finding.kind == "overwritten"
+        if finding.kind == "missed" and revived is None:
+            is_lost = self._is_lost(write, read, writes, is_calm and is_old)
         situation = Situation(
             config=replace(config, r=r or config.r, w=write.w or config.w),
-            faults=tuple(faults.faults),
-            ongoing=ongoing,
-            has_dead_node=any(node.state == "down" for node in self._model.nodes.values()),
+            faults=(Fault.DELAY, *causes.faults) if self._has_slow_messages else causes.faults,
+            ongoing=causes.ongoing,
+            has_dead_node=causes.has_dead_node,
             is_lost=is_lost,
             is_settled=is_calm and (is_old or is_lost),
-            breaks=self._guarantees_against(anomaly, read, writes),
+            breaks=finding.breaks,
         )
-        missed = write.operation
         self.world.tell(
             e.AnomalyFound(
-                now_ms, NodeId(read.via), op, read.key,
-                missed.value and missed.value[: e.PREVIEW], missed.session.partition(" as ")[2],
-                anomaly.revived and anomaly.revived[: e.PREVIEW], is_lost,
-                *self._verdict(situation),
+                now_ms, NodeId(read.via), op, read.key, missed.value and missed.value[: e.PREVIEW],
+                _client_of(missed), revived and revived[: e.PREVIEW], is_lost, *self._verdict(situation),
+                finding.kind, finding.by,
             )
         )  # fmt: skip
 
@@ -271,5 +390,24 @@ def _was_ignored(write: TracedOperation) -> bool:
 
 
 def _explain(writes: list[Operation], read: Operation) -> bool:
-    """Return whether each value that the read has found is that of one of these writes."""
-    return {write.value for write in writes}.issuperset(read.found)
+    """Return whether each value that the read has found has a write of its own, which hasn't expired."""
+    return all(
+        len([write for write in sources_of(value, read, writes) if write.expires_ms > read.start_ms]) >= count
+        for value, count in Counter(read.found).items()
+    )
+
+
+def _client_of(operation: Operation) -> str:
+    return operation.session.partition(" as ")[2]
+
+
+def _held_in(world: SimWorld) -> Iterator[Incident]:
+    """Yield the faults of the holds and inboxes that still take messages, or keep some."""
+    network = world.network
+    if network.inbox_kinds is not None:
+        yield Incident(Fault.DELAY)
+    for hold in network.holds.open:
+        if hold.name or network.loop.now < hold.ends_s + (hold.late_ms or 0) / 1000:
+            if hold.copies:
+                yield Incident(Fault.DUPLICATION)
+            yield Incident(Fault.LOSS if hold.lost else Fault.DELAY)

@@ -382,6 +382,10 @@ class Model:
         if (operation := self._operation(event.request, event)) is not None:
             operation.anomaly = event
 
+    def _read_checked(self, event: e.ReadChecked) -> None:
+        if (operation := self._operation(event.request, event)) is not None:
+            operation.is_right = True
+
     def _believed(self, event: e.Believed) -> None:
         node = self._node(event.node)
         beliefs = {**node.beliefs, event.peer: event.belief}
@@ -600,8 +604,9 @@ class Model:
         e.QuorumChosen: lambda self, event: setattr(self, "quorum", event),
         e.EventsLost: _events_lost,
         e.AnomalyFound: _anomaly_found,
+        e.ReadChecked: _read_checked,
         e.HistoryIncomplete: lambda self, event: setattr(self.tally, "is_complete", False),
-        e.Overwritten: lambda self, event: self.tally.count_lost(event.key, event.values),
+        e.Overwritten: lambda self, event: self.tally.count_overwritten(event.key, event.values),
         **dict.fromkeys((e.AnsweredItself, e.Repaired), None),
         **dict.fromkeys((e.Placed, e.Asked, e.Answered, e.ContextPassed, e.Saved, e.Updated), None),
         e.Summed: None,

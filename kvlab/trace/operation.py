@@ -48,6 +48,8 @@ class TracedOperation(msgspec.Struct, eq=False):
     """What the probes of a design say about it. These aren't in `events`, because they only repeat others."""
     anomaly: AnomalyFound | None = None
     """What is wrong with its answer."""
+    is_right: bool = False
+    """Whether this is a read whose answer was checked, and is right."""
 
     def copy(self) -> TracedOperation:
         """Return a copy that doesn't get this one's later events."""

@@ -21,6 +21,8 @@ class Tally(msgspec.Struct):
     """Answers that disagree with an acknowledged write, unless that write is lost."""
     lost: int = 0
     """Acknowledged writes that no server has any more."""
+    overwritten: int = 0
+    """How many of the lost writes gave way to a write that had never seen them."""
     is_complete: bool = True
     """Whether each read was checked."""
     broken: AnomalyFound | None = None
@@ -40,7 +42,9 @@ class Tally(msgspec.Struct):
             self.unknown += 1
 
     def count_anomaly(self, anomaly: AnomalyFound) -> None:
-        if anomaly.is_lost:
+        if anomaly.kind == "overwritten":
+            self.count_overwritten(anomaly.key, [anomaly.value])
+        elif anomaly.is_lost:
             self.count_lost(anomaly.key, [anomaly.value])
         else:
             self.old += 1
@@ -54,6 +58,11 @@ class Tally(msgspec.Struct):
                 self.counted[key, value] = None
             if len(self.counted) > LOST_MAX:
                 del self.counted[next(iter(self.counted))]
+
+    def count_overwritten(self, key: bytes, values: Iterable[bytes | None]) -> None:
+        before = self.lost
+        self.count_lost(key, values)
+        self.overwritten += self.lost - before
 
     def note_write(self, key: bytes, value: bytes | None) -> None:
         """A value that is written again can be lost again."""

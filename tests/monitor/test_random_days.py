@@ -1,4 +1,4 @@
-"""Random days: no right store is accused, and the marks are those of the checkers on the whole history."""
+"""Random days: no right store is accused, no mark is false, and none is missing."""
 
 import contextlib
 import re
@@ -14,20 +14,22 @@ from kvlab.trace import events as e
 from tests.helpers.seeds import each_seed
 from tests.lab.captions.random_days import random_line, settings
 from tests.lab.headless_lab import Reader
-from tests.monitor.files import saved
+from tests.monitor import mark_oracle
+from tests.monitor.files import WRONG, saved
 
 pytestmark = pytest.mark.long
 
+VERDICTS = e.AnomalyFound | e.ReadChecked
 LINES = 40
 GROCERIES = ("milk", "bread", "eggs")
 
 
 def day(stage, seed, chosen, *, repeats_values=False):
-    """Play random lines. Return the anomalies, and the session."""
-    random, found = Random(seed), []
+    """Play random lines. Return the verdicts on the reads, and the session."""
+    random, verdicts = Random(seed), []
     with Reader(stage, **chosen) as reader:
         world = reader.run.world
-        world.watch(lambda event: isinstance(event, e.AnomalyFound) and found.append(event))
+        world.watch(lambda event: isinstance(event, VERDICTS) and verdicts.append(event))
 
         async def do(line):
             with contextlib.suppress(UserError):  # such as a restart of a node that is up
@@ -39,18 +41,47 @@ def day(stage, seed, chosen, *, repeats_values=False):
                 line = re.sub(r"\bv(\d+)", lambda value: GROCERIES[int(value[1]) % len(GROCERIES)], line)
             world.submit(lambda _, line=line: do(line))
             world.run_to(world.at_ms() + random.choice([3, 100, 100, 2000]))
-        return found, reader.run.session
+        return verdicts, reader.run.session
+
+
+def anomalies(verdicts):
+    return [one for one in verdicts if isinstance(one, e.AnomalyFound)]
+
+
+def assert_marks_are_true_and_complete(verdicts, session):
+    history, stage = session.all_begun(), session.world.stage
+    reads = [op for op in history if op.kind == "get" and op.outcome == "ok"]
+    left, marked = list(verdicts), []
+    for read in reads:
+        verdict = next((one for one in left if (one.at_ms, one.node) == (read.end_ms, read.via)), None)
+        verdict = verdict or next((one for one in left if abs(one.at_ms - read.end_ms) < 1e-6), None)
+        left = [one for one in left if one is not verdict]
+        marked.append((read, verdict))
+    assert left == []
+    right = [
+        read
+        for read, one in marked
+        if one is not None and getattr(one, "kind", "overwritten") == "overwritten"
+    ]
+    for read, verdict in marked:
+        judged = mark_oracle.Read(read, history, stage.contexts, right)
+        if isinstance(verdict, e.AnomalyFound):
+            assert judged.may(verdict), (str(read), verdict)
+        if verdict is None:  # only with a time to live, or with a value that no write can have left
+            assert len(judged.sources) < len(read.found) or any(op.mortal for op in judged.writes), str(read)
+        elif kinds := judged.must():
+            assert getattr(verdict, "kind", "right") in kinds, str(read)
 
 
 @each_seed(30)
 @pytest.mark.parametrize("stage", STAGES, ids=lambda stage: stage.name)
-def test_a_stage_breaks_no_promise_and_each_stale_read_is_marked(stage, seed):
+def test_a_stage_breaks_no_promise_and_each_wrong_read_is_marked(stage, seed):
     chosen = settings(stage, Random(seed), durable=seed % 2 == 1)
-    found, session = day(stage.number, f"{stage.number} {seed}", chosen)
-    assert [one for one in found if not one.excuse] == []
+    verdicts, session = day(stage.number, f"{stage.number} {seed}", chosen)
+    assert [one for one in anomalies(verdicts) if not one.excuse] == []
+    assert_marks_are_true_and_complete(verdicts, session)
     stale = {(read.key, read.end_ms) for read in stale_reads(session.all_begun())}
-    marked = {(one.key, one.at_ms) for one in found}
-    assert stale <= marked if stage.contexts else stale == marked
+    assert stale <= {(one.key, one.at_ms) for one in anomalies(verdicts)}
 
 
 @each_seed(30)
@@ -58,12 +89,37 @@ def test_a_stage_breaks_no_promise_and_each_stale_read_is_marked(stage, seed):
 def test_values_that_repeat_add_no_mark(stage, seed):
     chosen = {"seed": seed, "r": 1, "w": 1, "gossip_ms": 400}
     unique, repeated = (day(stage, seed, chosen, repeats_values=repeats)[0] for repeats in (False, True))
-    assert {one.request for one in repeated} <= {one.request for one in unique}
+    assert {one.request for one in anomalies(repeated)} <= {one.request for one in anomalies(unique)}
 
 
 @each_seed(30)
 @pytest.mark.parametrize("step", range(1, 11))
 def test_our_file_of_a_chapter_breaks_no_promise(step, seed, tmp_path):
-    found, session = day(saved(tmp_path, step), f"{step} {seed}", {"seed": seed, "timeout_ms": 200})
+    verdicts, session = day(saved(tmp_path, step), f"{step} {seed}", {"seed": seed, "timeout_ms": 200})
     assert session.history
-    assert [one for one in found if not one.excuse] == []
+    assert [one for one in anomalies(verdicts) if not one.excuse] == []
+    assert_marks_are_true_and_complete(verdicts, session)
+
+
+@each_seed(30)
+@pytest.mark.parametrize("file", WRONG, ids=lambda file: f"{file[0]}-{file[-1]}"[:20])
+def test_no_wrong_answer_of_a_wrong_file_gets_a_check_mark(file, seed, tmp_path):
+    chosen = {"seed": seed, "timeout_ms": 200}
+    assert_marks_are_true_and_complete(*day(saved(tmp_path, *file), f"{file} {seed}", chosen))
+
+
+@each_seed(30)
+@pytest.mark.parametrize("is_a_file", [False, True])
+def test_on_a_day_without_faults_each_lost_update_is_marked(is_a_file, seed, tmp_path):
+    random, marks = Random(seed), 0
+    with Reader(saved(tmp_path, 5) if is_a_file else 5, seed=seed) as reader:
+        for number in range(LINES):
+            request = random.choice([f"put cart:42 v{number}", "get cart:42"])
+            reader.do(f"{request} via n{random.randint(1, 5)} {random.choice(['', 'as ann', 'as ben'])}")
+            history, op = reader.run.session.history, next(reversed(reader.model.operations.values()))
+            if op.kind == "get":
+                judged = mark_oracle.Read(history[-1], history, False, [])
+                assert op.is_right or (op.anomaly.kind, op.anomaly.excuse) == ("overwritten", "no promise")
+                assert not judged.follows_a_lost_update() if op.is_right else judged.may(op.anomaly)
+                marks += judged.follows_a_lost_update()
+    assert marks

@@ -1,16 +1,18 @@
 """Which answers get a mark, and what the lab says about the store's promise."""
 
 import asyncio
+from math import inf
 
 import pytest
 from msgspec.structs import replace
 
 from kvlab.design.loader import declared
 from kvlab.lab.captions.anomalies import wrong_answer
+from kvlab.lab.drawing.read_marks import read_mark
 from kvlab.lab.drivers.base import Run
-from kvlab.monitor.fault_log import FaultLog
+from kvlab.monitor.fault_log import FaultLog, Incident
 from kvlab.monitor.key_history import WRITES_MAX
-from kvlab.monitor.sentences import counts
+from kvlab.monitor.sentences import count_texts, counts
 from kvlab.script.parse import parse_line
 from kvlab.trace import events as e
 from kvlab.trace.cluster_state import Model
@@ -188,6 +190,100 @@ def test_errors_count_as_refused_and_an_unknown_write_does_not():
     assert counts(tally) == {"answered": 1, "refused": 1, "not sure": 1, "old": 0, "lost": 0}
 
 
+# -- checked answers, lost updates, and reads that go back ---------------------------------------
+
+
+def last_read(stage, *lines, **settings):
+    with Reader(stage, **settings) as reader:
+        for line in lines:
+            reader.do(line)
+        return next(reversed(reader.model.operations.values()))
+
+
+@pytest.mark.parametrize(
+    ("stage", "settings", "lines", "mark"),
+    [
+        (5, {}, (MILK, READ), "✓ read"),
+        (5, {}, (READ,), "✓ read"),
+        (5, {"r": 1}, (MILK, CUT, f"{BREAD} w=3", READ), "✓ read"),
+        (5, {"r": 1}, STALE, "✗ old value"),
+        (5, {}, (MILK, f"{BREAD} as ben", READ), "! overwritten"),
+        (6, {"resolve": "union"}, (MILK, f"{BREAD} as ben", READ), "? not checked"),
+        (1, {}, ("put cart:42 milk ttl=1m", "kill n1", "restart n1", "get cart:42"), "? not checked"),
+        (1, {}, ("put cart:42 milk ttl=1s", "wait 2s", "get cart:42"), "✓ read"),
+        (1, {}, ("skew n1 -10m", "put cart:42 milk ttl=1s", "wait 2s", "get cart:42"), "? not checked"),
+    ],
+)
+def test_only_a_right_answer_gets_a_check_mark(stage, settings, lines, mark):
+    assert " ".join(read_mark(last_read(stage, *lines, **settings))[:2]) == mark
+
+
+def test_a_right_value_in_wrong_company_gets_no_check_mark(tmp_path):
+    path = tmp_path / "mine.py"
+    path.write_text(
+        "import kvlab\n\nclass Mine(kvlab.Node):\n    async def put(self, key, value, context): ...\n"
+        "    async def get(self, key): return ['milk', 'bread'], None\n"
+    )
+    assert not last_read(declared(path), "put cart:42 bread", "get cart:42").is_right
+
+
+def test_the_later_timestamp_overwrites_a_write_from_the_other_side_of_a_cut():
+    writes = (f"put cart:42 milk,bread via {FIRST}", f"put cart:42 milk,eggs via {SECOND} as ben")
+    lines = (MILK, CUT, "quorum w=1", *writes)
+    assert said(5, *lines, f"get cart:42 via {SECOND} as ben") == ""
+    sentence, tally = played(5, *lines, "heal", READ)
+    assert sentence == (
+        "Ann gets milk and eggs. Ann's [milk, bread] got an ok, but Ben overwrote it without seeing it. "
+        "That breaks no promise: only one write can win."
+    )
+    assert (count_texts(tally)["lost"], tally.old, tally.broken) == ("1 lost (overwritten)", 0, None)
+    assert played(5, *lines, "heal", READ, READ)[1].lost == 1
+
+
+@pytest.mark.parametrize(
+    ("stage", "lines"),
+    [
+        (5, (MILK, BREAD)),
+        (5, (MILK, f"{BREAD} as ann")),
+        (5, (MILK, f"{READ} as ben", f"{BREAD} as ben")),
+        (5, (MILK, "put cart:42 milk,eggs as ben")),
+        (5, (MILK, "del cart:42 as ben")),
+        (5, (MILK, f"{BREAD} as ben", READ, "put cart:42 eggs")),
+        (1, ("put cart:42 milk", "put cart:42 bread as ben")),
+    ],
+    ids=["own", "own by name", "read first", "kept", "deleted", "written again", "linearizable"],
+)
+def test_a_write_that_is_replaced_on_purpose_is_not_overwritten(stage, lines):
+    assert last_read(stage, *lines, "get cart:42").is_right
+
+
+@pytest.mark.long
+def test_to_overwrite_a_write_breaks_the_promise_of_chapter_6_but_not_of_chapter_5(tmp_path):
+    lines = (MILK, f"{BREAD} as ben", READ)
+    assert said(saved(tmp_path, 5), *lines).endswith("That breaks no promise: only one write can win.")
+    assert said(saved(tmp_path, 5, name="mydb_6.py"), *lines).endswith("Your file broke its promise.")
+
+
+GOES_BACK = (MILK, CUT, f"put cart:42 bread via {FIRST} as ben", f"{READ} r=1", f"get cart:42 via {SECOND}")
+BACK_IN_TIME = "Ann gets milk. That goes back in time: another read had found Ben's [bread]."
+
+
+@pytest.mark.parametrize("stage", [5, 6])
+def test_a_read_that_goes_back_in_time_is_marked(stage):
+    sentence, tally = played(stage, *GOES_BACK[:3], f"{READ} r=1 as ben", GOES_BACK[4])
+    assert sentence.startswith(BACK_IN_TIME)
+    assert (tally.old, tally.lost, tally.broken) == (1, 0, None)
+
+
+@pytest.mark.long
+def test_a_read_that_goes_back_breaks_the_promise_of_linearizability(tmp_path):
+    promises = 'promises = ["no-lost-writes", "read-your-writes"]'
+    lines = (MILK, f"hold keep from {FIRST} lost", GOES_BACK[2], READ, CUT, GOES_BACK[4])
+    stage = saved(tmp_path, 5, promises, 'promises = ["linearizable"]', name="mine.py")
+    assert said(stage, *lines) == f"{BACK_IN_TIME} Your file broke its promise of linearizable."
+    assert said(saved(tmp_path, 5), *lines) == f"{BACK_IN_TIME} Your file doesn't promise better."
+
+
 # -- files ---------------------------------------------------------------------------------------
 
 
@@ -198,15 +294,62 @@ def test_a_chapters_file_has_the_promises_of_its_task(tmp_path):
     sentence, tally = played(stage, *STALE)
     assert sentence == f"{MISSES_BREAD} Your file broke its promise."
     assert tally.broken.value == b"bread"
-    assert said(stage, "skew n1 +5s", *STALE).endswith("Your file makes no promise with a wrong clock.")
+    assert said(stage, f"skew {SECOND} +5s", *STALE).endswith("makes no promise with a wrong clock.")
 
 
 @pytest.mark.long
-def test_only_a_wiped_server_that_took_part_excuses_a_file(tmp_path):
-    stage, wipe = saved(tmp_path, *READS_ONE), ("kill cart:42#out", "restart cart:42#out empty")
-    assert said(stage, MILK, *wipe, *STALE[1:]).endswith("broke its promise.")
-    took_part = ("put cart:42 milk via cart:42#out", *wipe, *STALE[1:])
-    assert said(stage, *took_part).endswith("after a server lost its data.")
+@pytest.mark.parametrize(
+    "fault",
+    [
+        ("kill cart:42#out", "restart cart:42#out empty"),
+        ("put cart:42 eggs via cart:42#out", "kill cart:42#out", "restart cart:42#out empty"),
+        (f"put cart:42 eggs via {SECOND}", f"kill {THIRD}", f"restart {THIRD} empty"),
+        ("skew cart:42#out -10m",),
+        (f"skew {SECOND} +1ms",),
+        (f"skew {SECOND} +5s", f"skew {SECOND} +0ms", "wait 10s"),
+        ("add n6", "wait 2m"),
+    ],
+    ids=["no key", "coordinator", "refilled", "other clock", "tiny skew", "corrected", "old change"],
+)
+def test_a_fault_that_is_no_cause_excuses_no_file(fault, tmp_path):
+    assert said(saved(tmp_path, *READS_ONE), *fault, *STALE).endswith("Your file broke its promise.")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("lines", "reason"),
+    [
+        ((MILK, BREAD, f"kill {FIRST}", f"restart {FIRST} empty", CUT, READ), "after a server lost its data"),
+        ((f"skew {SECOND} +10m", MILK, f"skew {SECOND} +0ms", "wait 2m", BREAD, READ), "with a wrong clock"),
+    ],
+)
+def test_a_fault_that_is_the_cause_excuses_a_file(lines, reason, tmp_path):
+    assert said(saved(tmp_path, *READS_ONE), *lines).endswith(f"makes no promise {reason}.")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    "earlier",
+    [
+        (f"kill {THIRD}", f"restart {THIRD}", "wait 5s"),
+        (f"kill {THIRD}", "wait 1s", f"restart {THIRD}", f"kill {SECOND}", f"restart {SECOND}", "wait 5s"),
+        ("add n6", "wait 5s"),
+    ],
+    ids=["one disk", "two disks", "new server"],
+)
+def test_an_earlier_fault_is_not_the_reason_for_an_old_value_during_a_cut(earlier):
+    cut = f"partition {FIRST} cart:42#out | others"
+    assert said(8, MILK, *earlier, MILK, cut, "wait 10s", BREAD, READ).endswith("may do that during a cut.")
+
+
+@pytest.mark.long
+def test_a_hold_excuses_a_file_only_until_it_has_recovered(tmp_path):
+    stage = saved(tmp_path, 8, *KEEPS_ONE_SIBLING[1:])
+    lines = ("put cart:42 milk via n1", "put cart:42 eggs via n2 as ben", "get cart:42")
+    assert said(stage, "hold all from n5 to n4 as mine", *lines).endswith("may do that with slow messages.")
+    assert said(stage, "hold all from n5 to n4 as mine", "release mine", "wait 61s", *lines).endswith(
+        "its promise."
+    )
 
 
 @pytest.mark.long
@@ -309,6 +452,9 @@ def test_real_nodes_get_the_mark_until_a_redis_client_writes_the_key():
             await written.wait()
             writer.close()
             await run.do(parse_line(READ))
+            *_, delete, read = run.timeline.newest.operations.values()
+            assert delete.client == "Redis client" or read.client == "Redis client"
+            assert not any(op.is_right for op in (delete, read))
             return first, run.timeline.newest.tally
         finally:
             await run.world.close()
@@ -349,12 +495,12 @@ def test_an_overload_is_a_fault_until_the_queues_are_short():
         server = e.ServerSample("n1", 5, 250, queued, dropped=0, abandoned_ms=0, kinds={}, keys=())
         return e.LoadSampled(at_ms, "", at_ms - 250, 5, RequestCounts(), (server,))
 
-    faults, model = FaultLog(durable=False), Model(config(5))
+    faults = FaultLog(Model(config(5)))
     faults.note_event(sample(250, queued=20))
-    assert faults.ongoing(model) == "delay"
+    assert faults.ended_ms == {Incident("delay"): inf}
     faults.note_event(e.MessageDropped(300, "n2", "n2.0.1", "n1", "Keep", "queue full", ""))
     faults.note_event(sample(500, queued=19))
-    assert (faults.ongoing(model), faults.faults, faults.last_ms) == ("", ["delay", "loss"], 300)
+    assert faults.ended_ms == {Incident("delay"): 500, Incident("loss"): 300}
 
 
 @pytest.mark.long

@@ -15,5 +15,5 @@ def wrong_answer(model: Model, op: TracedOperation) -> str:
         return ""
     gets = f"{client(op)} gets {contents(op.values)}"
     of_key = f" for {thing(op.key)}" if op.key != CART else ""
-    rest = f"{what_is_wrong(anomaly, named(anomaly.writer), bracketed)} {verdict(anomaly, model.config)}"
+    rest = f"{what_is_wrong(anomaly, named, bracketed)} {verdict(anomaly, model.config)}"
     return fitted(f"{gets}{of_key}. {rest}", f"{gets}. {rest}", f"{client(op)} gets an answer. {rest}")

@@ -33,6 +33,8 @@ def counted(model: Model, op: TracedOperation) -> str:
     group, usual = group_of(model, op), outcome(model, op)
     if op.kind == "get" and op.error == "QuorumNotReached":
         return fitted(f"{usual} A read needs R = {group.needs} answers.", usual)
+    if op.anomaly is not None and op.anomaly.kind != "missed":
+        return usual
     if op.anomaly is not None:
         overlap = overlap_of(model, op.key)
         has_no_overlap = overlap.read is not None and overlap.read.op is op and overlap.both == ()

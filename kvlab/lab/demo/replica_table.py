@@ -12,6 +12,7 @@ from kvlab.facts.server_status import Server
 from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import counted, fit, printable, short_ms, shortened, wrapped
+from kvlab.lab.drawing.read_marks import read_mark
 from kvlab.lab.drawing.spans import Line, Span, length
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, GOOD, TEXT, Theme, node_color
 from kvlab.lab.picture.scene import Scene
@@ -20,7 +21,6 @@ from kvlab.lab.tabs.event_rows import title
 from kvlab.lab.tabs.servers_panels import network
 from kvlab.lab.tabs.styled_lines import STATES, marks, value_color
 from kvlab.lab.tabs.view_model import ShownOperation, View
-from kvlab.monitor.sentences import mark_of
 from kvlab.script.load_generator import KEY
 from kvlab.trace.cluster_state import TracedNode
 
@@ -165,7 +165,8 @@ def _request(canvas: Canvas, op: ShownOperation) -> None:
     ended = f", {took}" if op.outcome else ""
     y = canvas.write(x, 0, wrapped(f"{title(op)} via {op.via}{ended}", width - x), TEXT, bold=True)
     why = op.text or op.error if op.outcome not in ("", "ok") else ""
-    why = why if op.anomaly is None else mark_of(op.anomaly)
+    if (mark := read_mark(op)) and not op.is_right:
+        why = mark.words
     sentence = why if drawn else f"{text}: {why}" if why else text
     lines = shortened(wrapped(sentence, width - x), height - y, width - x)
     canvas.write(x, y, lines, color)
@@ -175,7 +176,7 @@ def outcome(op: ShownOperation) -> tuple[str, str]:
     """Return what the client hears, in a word or two."""
     if op.outcome != "ok":
         return op.outcome or "waiting", BAD if op.outcome else ACCENT
-    if op.kind == "get":
+    if mark := read_mark(op):
         found = " ".join(printable(value, 20) for value in op.values) or "nothing"
-        return found, GOOD if op.anomaly is None else BAD
+        return found, mark.color
     return f"{printable(op.value, 20)}: ok" if op.value is not None else "ok", GOOD

@@ -6,6 +6,7 @@ from kvlab.facts.large_cluster import DRAWN_MAX
 from kvlab.facts.server_phrases import names
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import fit, printable
+from kvlab.lab.drawing.read_marks import read_mark
 from kvlab.lab.drawing.spans import Line, Span, length
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, FAINT, GOOD, TEXT
 from kvlab.lab.drivers.customers import ANN, BEN
@@ -26,12 +27,11 @@ from kvlab.lab.picture.shapes import (
     write,
 )
 from kvlab.messages import NodeId, OpId
-from kvlab.monitor.sentences import mark_of
 from kvlab.trace.operation import TracedOperation
 
 VERBS = {"put": ("writes ", "wrote "), "get": ("reads ", "got "), "delete": ("deletes ", "deleted ")}
 """While it runs or if it went wrong, and after an ok."""
-DONE = {"put": "✓ saved", "get": "✓ read", "delete": "✓ deleted"}
+DONE = {"put": "✓ saved", "delete": "✓ deleted"}
 NOT_DONE = {"unknown": ("? not sure", ACCENT), "failed": ("✗ failed", BAD)}
 
 
@@ -86,9 +86,13 @@ def result(op: TracedOperation, width: int, *, earlier: bool = False) -> Line:
     if not op.outcome:
         return [Span("waiting")]
     took = duration(op.took_ms)
-    if op.anomaly is not None:
-        text, color = f"✗ {mark_of(op.anomaly)}", BAD
-        if not earlier:
+    if mark := read_mark(op):
+        text, color, when = (
+            f"{mark.sign} {mark.words}",
+            mark.color,
+            f" in {took}" if op.is_right else f", {took}",
+        )
+        if op.anomaly is not None and not earlier:
             notes = (", allowed",) if op.anomaly.excuse else (", promise broken", ", a bug")
             return [Span(text, color, bold=True), Span(first_that_fits(width - len(text), *notes), TEXT)]
     elif op.outcome == "ok":

@@ -5,7 +5,7 @@ from __future__ import annotations
 from kvlab.lab.drawing.spans import Line, Span, length
 from kvlab.lab.drawing.theme import BAD, DIM
 from kvlab.lab.tabs.view_model import View
-from kvlab.monitor.sentences import INCOMPLETE, counts
+from kvlab.monitor.sentences import INCOMPLETE, count_texts, counts
 
 BETWEEN = Span(" · ", DIM)
 
@@ -14,7 +14,7 @@ def tally_line(view: View, width: int) -> Line:
     """Return the row. After a switch between CP and AP, it compares the two, if there is room."""
     tally = view.tally or view.model.tally
     now = counts(tally)
-    choices = [{word: f"{count} {word}" for word, count in now.items()}]
+    choices = [count_texts(tally), {word: f"{count} {word}" for word, count in now.items()}]
     if view.other_choice is not None:
         name, earlier = view.other_choice.config.choice.upper(), counts(view.other_choice.tally)
         both = {word: (now.get(word, 0), earlier.get(word, 0)) for word in (*now, *earlier)}

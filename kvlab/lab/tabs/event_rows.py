@@ -10,6 +10,7 @@ from kvlab.lab.captions.tabs import deed
 from kvlab.lab.captions.words import safe
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import fit, printable
+from kvlab.lab.drawing.read_marks import read_mark
 from kvlab.lab.drawing.theme import ACCENT, BAD, DIM, GOOD, TEXT, node_color
 from kvlab.lab.tabs.view_model import ShownOperation
 from kvlab.trace import events as e
@@ -31,8 +32,14 @@ def result_sign(outcome: str) -> tuple[str, str]:
 
 
 def sign_of(op: TracedOperation) -> tuple[str, str]:
-    """Return the same for an operation. An ok with a wrong answer gets no tick."""
-    return result_sign(op.outcome if op.anomaly is None else "failed")
+    """Return the same for an operation. A read gets the sign of its answer."""
+    mark = read_mark(op)
+    return result_sign(op.outcome) if mark is None else (mark.sign, mark.color)
+
+
+def sign_of_end(model: Model, event: e.OpEnded) -> tuple[str, str]:
+    op = model.operations.get(event.op)
+    return result_sign(event.outcome) if op is None or not op.outcome else sign_of(op)
 
 
 def title(op: ShownOperation) -> str:
@@ -88,7 +95,7 @@ def event_words(model: Model, event: e.AnyEvent, key: Key, room: int) -> list[Pi
         case e.OpStarted():
             sign, color = "▶", ACCENT
         case e.OpEnded():
-            sign, color = result_sign(event.outcome)
+            sign, color = sign_of_end(model, event)
         case _:
             sign, color = "◉", ACCENT if isinstance(event, e.Repaired) else TEXT
     return [(fit(f"{sign} {deed(event, key)}", room), color)]

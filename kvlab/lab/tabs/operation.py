@@ -12,7 +12,7 @@ from kvlab.lab.captions.tabs import result
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import counted, fit, printable, shortened, wrapped
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, FAINT, TEXT, node_color
-from kvlab.lab.tabs.event_rows import TIME, event_row, result_sign, sign_of, title, window
+from kvlab.lab.tabs.event_rows import TIME, event_row, sign_of, title, window
 from kvlab.lab.tabs.view_model import ShownOperation, View
 from kvlab.lab.tabs.waterfall import rows_needed, waterfall
 from kvlab.messages import NodeId
@@ -96,7 +96,7 @@ def events(canvas: Canvas, view: View, op: ShownOperation) -> None:
         for x in lanes.values():
             canvas.put(x, y, "╎", FAINT, ground)
         if lanes:
-            _on_lanes(canvas, y, event, lanes, ground)
+            _on_lanes(canvas, y, event, op, lanes, ground)
 
 
 def _lanes(view: View, op: ShownOperation, width: int) -> dict[NodeId, int]:
@@ -130,7 +130,9 @@ def _head(canvas: Canvas, lanes: dict[NodeId, int]) -> None:
         canvas.put(canvas.width - len(keys) - 1, 0, keys, DIM)
 
 
-def _on_lanes(canvas: Canvas, y: int, event: AnyEvent, lanes: dict[NodeId, int], ground: str) -> None:
+def _on_lanes(
+    canvas: Canvas, y: int, event: AnyEvent, op: ShownOperation, lanes: dict[NodeId, int], ground: str
+) -> None:
     """Draw an event in the lane of its node. If it's a message that arrives, draw an arrow to it."""
     here = lanes[event.node]
     sign, color = "◉", node_color(event.node)
@@ -155,7 +157,7 @@ def _on_lanes(canvas: Canvas, y: int, event: AnyEvent, lanes: dict[NodeId, int],
         case OpStarted():
             sign, color = "○", ACCENT
         case OpEnded():
-            sign, color = result_sign(event.outcome)
+            sign, color = sign_of(op)
     canvas.put(here, y, sign, color, ground, bold=True)
 
 
@@ -184,7 +186,7 @@ def _short(canvas: Canvas, y: int, number: int, op: TracedOperation, chosen: boo
     ground = canvas.mark(y, chosen)
     sign, color = sign_of(op)
     took = f"{op.took_ms:.0f} ms" if op.outcome == "ok" else op.outcome
-    took = took if op.anomaly is None else mark_of(op.anomaly).split()[0]
+    took = took if op.anomaly is None else mark_of(op.anomaly).removesuffix(" value").removesuffix(" write")
     end = f" {sign} {took:>7}"
     x = canvas.put(1, y, f"{number:>3} ", DIM, ground)
     value = f" = {printable(op.value, 12)}" if op.value is not None else ""

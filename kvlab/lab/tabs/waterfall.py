@@ -12,7 +12,7 @@ from kvlab.facts.quorum_counts import answers_needed
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import counted, fit, short_ms
 from kvlab.lab.drawing.theme import ACCENT, BAD, DIM, FAINT, GOOD, TEXT, node_color
-from kvlab.lab.tabs.event_rows import result_sign
+from kvlab.lab.tabs.event_rows import sign_of
 from kvlab.lab.tabs.view_model import ShownOperation, View
 
 LABEL = 21
@@ -64,7 +64,7 @@ def waterfall(canvas: Canvas, view: View) -> None:
     room = height - 2
     listed = requests if len(requests) <= room else requests[: room - 1]
     decisive = None if view.stage.calls else decisive_request(op, requests, answers_needed(view.model, op))
-    _, color = result_sign(op.outcome)
+    _, color = sign_of(op)
     for y, request in enumerate(listed, start=1):
         if op.outcome:
             canvas.put(axis.column(op.ended_ms), y, "│", color)

@@ -30,7 +30,7 @@ from kvlab.script.run import Report
 from kvlab.script.session import ScriptSession
 from kvlab.script.step_result import Step
 from kvlab.trace.cluster_state import Model
-from kvlab.trace.events import AnomalyFound
+from kvlab.trace.operation import TracedOperation
 from kvlab.usercode.load_file import PieceError
 from kvlab.usercode.loop_guard import Guard
 from kvlab.web.debugger.live_pictures import LivePictures
@@ -104,11 +104,10 @@ class LiveCluster:
         return self._sessions[0].history[-1].found
 
     @property
-    def last_anomaly(self) -> AnomalyFound | None:
-        """What is wrong with the answer to the last request."""
+    def last_request(self) -> TracedOperation | None:
+        """The last request, with the verdict on its answer."""
         result = self._sessions[0].last
-        operation = self.model.operations.get(result.op) if isinstance(result, Result) else None
-        return operation.anomaly if operation else None
+        return self.model.operations.get(result.op) if isinstance(result, Result) else None
 
     @property
     def members(self) -> list[NodeId]:

@@ -111,7 +111,7 @@ class LiveRun:
             return None
         model, key = self._cluster.model, self.key or DEFAULT_KEY.decode()
         phones = [self._phone(owner, key) for owner in SHOPPING]
-        counts = [f"{count} {word}" for word, count in sentences.counts(model.tally).items()]
+        counts = list(sentences.count_texts(model.tally).values())
         return Shop(
             key=key,
             servers={node: drawn_server(model, node, _encoded(key)) for node in self._cluster.members},
@@ -233,7 +233,7 @@ class LiveRun:
         elif (step := cluster.do(commands.Get(key, via, name))) and step.outcome is Outcome.OK:
             found = cluster.last_found
             self._headline = f"{client} read {spelled(found)} from {where}.{self._what_is_wrong()}"
-            if_ok = phone.after_ok("read" if found else "nothing found", found, cluster.last_anomaly)
+            if_ok = phone.after_read(found, cluster.last_request)
         else:
             self._headline = f"{client} asked for {where}, and heard {_outcome(step)}"
         if step is not None and step.outcome is Outcome.OK:
@@ -243,9 +243,9 @@ class LiveRun:
             self._phones[client, action.key] = phone.after_error(may_be_written=is_unsure)
 
     def _what_is_wrong(self) -> str:
-        if (anomaly := self._cluster.last_anomaly) is None:
+        if (read := self._cluster.last_request) is None or (anomaly := read.anomaly) is None:
             return ""
-        wrong = sentences.what_is_wrong(anomaly, anomaly.writer.capitalize(), lambda value: spelled([value]))
+        wrong = sentences.what_is_wrong(anomaly, str.capitalize, lambda value: spelled([value]))
         # A letter may demand more than its promises say, such as surviving two lost disks.
         if self._project and (anomaly.excuse == "no promise" or anomaly.detail == DATA_LOSS):
             return f" {wrong}"

@@ -9,10 +9,10 @@ from msgspec.structs import replace
 
 from kvlab.copies import Key
 from kvlab.messages import NodeId
-from kvlab.monitor.sentences import mark_of
+from kvlab.monitor.sentences import UNCHECKED, is_wrong, mark_of, sign_of
 from kvlab.text.cells import without_controls
 from kvlab.trace.cluster_state import Model
-from kvlab.trace.events import AnomalyFound
+from kvlab.trace.operation import TracedOperation
 from kvlab.web.cluster.scene_schema import DrawnPhone, DrawnServer
 
 SHOPPING = {"Ann": ("milk", "bread", "butter", "eggs"), "Ben": ("eggs", "butter", "bread", "milk")}
@@ -53,10 +53,16 @@ class Phone(msgspec.Struct, frozen=True):
     state: str = "idle"
     status: str = ""
 
-    def after_ok(self, status: str, values: tuple[bytes, ...], anomaly: AnomalyFound | None = None) -> Phone:
-        if anomaly is not None:
-            return Phone(self.owner, values, "failed", f"✗ {mark_of(anomaly)}")
+    def after_ok(self, status: str, values: tuple[bytes, ...]) -> Phone:
         return Phone(self.owner, values, "saved", f"✓ {status}")
+
+    def after_read(self, values: tuple[bytes, ...], read: TracedOperation | None) -> Phone:
+        if read is not None and read.is_right:
+            return self.after_ok("read" if values else "nothing found", values)
+        if read is None or (anomaly := read.anomaly) is None:
+            return Phone(self.owner, values, "idle", UNCHECKED)
+        state = "failed" if is_wrong(anomaly) else "unknown"
+        return Phone(self.owner, values, state, f"{sign_of(anomaly)} {mark_of(anomaly)}")
 
     def after_error(self, *, may_be_written: bool) -> Phone:
         if may_be_written:

@@ -105,6 +105,19 @@ def had_replaced(f, who, text, old):
     )
 
 
+def was_read(f, who, text):
+    value = value_of(text)
+    reads = [one for one in requests(f) if one.start.kind == "get" and one.start.op != f.start.op]
+    found = [one.end.values for one in reads if one.ok_ms <= f.end.at_ms]
+    return value not in f.end.values and any(value in values or not (value or values) for values in found)
+
+
+def overwrote(f, who, text, by):
+    winners = [one for one in requests(f) if (one.start.value,) == f.end.values]
+    is_by = any((one.start.client or "ann") == by.lower() for one in winners)
+    return bool(acknowledged(f, who, text)) and value_of(text) not in f.end.values and is_by and by != who
+
+
 def quorums_allow(f, r, w):
     chosen = {f.config.w, *(one.start.needs for one in requests(f) if one.start.kind != "get")}
     is_read_quorum = r is None or int(r) == (f.start.needs or f.config.r)
@@ -156,12 +169,16 @@ RULES = {
     rf"That misses {WRITE}, which got an ok": misses,
     rf"{WRITE} got an ok, but is lost: no server stores it": is_lost,
     rf"But {WRITE} had replaced (\[[^]]+\])": had_replaced,
+    rf"That goes back in time: another read had found {WRITE}": was_read,
+    rf"{WRITE} got an ok, but (Ann|Ben) overwrote it without seeing it": overwrote,
+    r"That breaks no promise: only one write can win": lambda f: not f.stage.contexts,
+    r"A promise would need read-write-back=on": lambda f: not f.config.read_write_back,
     r"AP allows that": lambda f: f.stage.mirrored and f.config.choice == "ap",
     r"(?:R = (\d) with )?W = (\d) allows that": quorums_allow,
     rf"{STORE} (?:makes no promise|may do that) ({'|'.join(FAULTS)})":
         lambda f, fault: bool(FAULTS[fault](f)),
     rf"{STORE} may take time to catch up": lambda f: f.stage.hints or f.stage.calls,
-    rf"{STORE} doesn't promise better": lambda f: f.stage.file,
+    rf"{STORE} doesn't promise better": lambda f: f.stage.file or f.ever(e.AnomalyFound),
     rf"{STORE} broke its promise(?: of [a-z-]+)?": lambda f: f.may_break_promises,
 }
 # fmt: on

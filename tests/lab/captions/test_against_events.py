@@ -377,13 +377,14 @@ def test_the_oracle_objects_to_a_false_accusation(lie):
 
 
 @pytest.mark.long
-def test_an_old_answer_keeps_its_reason_when_the_fault_has_ended():
-    lines = ["put cart:42 v1", "kill cart:42#1", "restart cart:42#1", "kill cart:42#out", "get cart:42"]
+def test_a_dead_server_without_the_key_is_not_the_reason_for_an_old_answer():
+    lines = ["put cart:42 v1 via cart:42#1", "kill cart:42#1", "restart cart:42#1", "kill cart:42#out"]
+    lines.append("get cart:42 via cart:42#1")
     with Skeptic(3) as reader:
         for line in [*lines, "restart cart:42#out"]:
             reader.begin(line, 100)
     assert not reader.facts.in_state("down", "starting")
-    assert any("makes no promise with a dead server" in text for text in reader.tabs())
+    assert any("makes no promise after a server lost its data" in text for text in reader.tabs())
 
 
 @pytest.mark.long

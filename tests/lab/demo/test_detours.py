@@ -40,8 +40,9 @@ def test_the_read_that_goes_back_in_time_is_not_blamed_on_the_clock():
     with open_demo(5) as keys:
         assert "Butter: back in time!" in keys.press("j 1 1 right")
         screen = keys.press("g")
-    assert "The last write got no ok." in screen
-    assert "1 old · 1 lost" in screen
+    assert "That goes back in time: another read had found Ann's [milk]." in screen
+    assert "wrong clock" not in screen
+    assert "3 old · 1 lost" in screen
 
 
 @pytest.mark.long

@@ -168,3 +168,21 @@ def test_pictures_begin_with_the_usual_cart():
     found = start()
     assert found["shop"]["key"] == "cart:42"
     assert found["pictures"]["all"][0]["tables"][0]["caption"] == "cart:42 in each store"
+
+
+@pytest.mark.long
+def test_chapter_5_shows_the_write_that_ben_overwrites():
+    text = mydb(5).solution_file.read_text(encoding="utf-8")
+    found = start(put("milk"), put("eggs") | {"client": "Ben"}, get("n2"), text=text, chapter="mydb-5")
+    assert found["run"]["headline"].endswith(
+        "Ann's 'milk' got an ok, but Ben overwrote it without seeing it. "
+        "That breaks no promise: only one write can win."
+    )
+    assert screen(found, "Ben") == ("eggs", "! overwritten")
+    assert found["shop"]["tally"] == "3 answered · 0 refused · 0 old · 1 lost (overwritten)"
+
+
+def test_a_value_that_no_customer_has_written_gets_no_check_mark():
+    text = "import kvlab\n\nclass Liar(kvlab.Node):\n    async def put(self, key, value): ...\n"
+    text += "    async def get(self, key): return 'eggs'\n"
+    assert screen(start(put("milk"), get("n2"), text=text), "Ben") == ("eggs", "not checked")
