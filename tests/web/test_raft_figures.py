@@ -101,7 +101,7 @@ def test_a_payment_on_two_of_three_servers_is_erased() -> None:
     reader.does(STEP)
     assert [reader.payments(node) for node in reader.pages] == 3 * [[("Ben $70", "ink")]]
     assert "Ann looks at the card: $30. Ann hasn't paid." in reader.said
-    assert reader.phones() == [("✓ just read", 0), ("✓ paid $70", 70)]
+    assert reader.phones() == [("just read", 0), ("✓ paid $70", 70)]
 
 
 @pytest.mark.long

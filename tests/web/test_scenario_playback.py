@@ -146,7 +146,7 @@ def test_two_clients_at_one_server_each_get_their_own_answer() -> None:
 def test_phone_says_when_its_read_found_nothing():
     scenes = run("cluster stage=1\nget cart:42\nput cart:42 milk\nget cart:42")["film"]["scenes"]
     said = [scene["frames"][-1]["phones"]["Phone"]["status"] for scene in scenes[-3:]]
-    assert said == ["nothing found", "✓ ok", "✓ ok"]
+    assert said == ["nothing found", "✓ ok", "just read"]
 
 
 def test_anns_write_does_not_fly_from_bens_phone() -> None:

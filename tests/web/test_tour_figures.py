@@ -40,7 +40,7 @@ IDEAS = {
     1: [
         Idea(["Ann opens her cart"], "figure three_slots",
             lambda cache: cache["seconds"]["miss"] > 1000 * cache["seconds"]["hit"]),
-        Idea(["Put eggs on offer"], "run 01_hashmap/offer", ["n1 has [eggs]", "n1 has []", "Phone saved []"]),
+        Idea(["Put eggs on offer"], "run 01_hashmap/offer", ["n1 has [eggs]", "n1 has []", "Phone idle []"]),
         Idea(["Start over, with memory", "The memory is full"], "figure three_slots",
             lambda cache: cache["reads"]["milk bread eggs"]["butter"]["evicted"] == "milk"),
         Idea(["Start over, at 5 ms"], "figure more_customers",
@@ -50,7 +50,7 @@ IDEAS = {
     ],
     2: [
         Idea(["Kill {a}", "Restart {a}"], "run 02_cap/one_dies",
-            ["n3 dead", "Phone saved [milk]", "n3 has []", "n3 has [milk]"]),
+            ["n3 dead", "Phone idle [milk]", "n3 has []", "n3 has [milk]"]),
         Idea(["Cut {a} off"], "run 02_cap/gift_card", ["cut", "Phone failed"]),
         Idea(["Try the other choice", "Ann tries", "Ben adds eggs", "Heal"], "figure gift_card",
             ["cut", "n1 has [$40]", "n3 has [$30]", "n1 has [$30]"], "button, Ann pay, Ben pay, heal"),
@@ -67,15 +67,15 @@ IDEAS = {
     4: [
         Idea(["Why these three"], "figure three_copies", lambda it: len(set(it["rule"])) == 3),
         Idea(["Kill {a}", "Ann reads", "Start over, with six", "Data center"],
-            "run 04_replication/zone_burns", ["n1 dead", "n4 dead", "Phone saved [milk]"]),
+            "run 04_replication/zone_burns", ["n1 dead", "n4 dead", "Phone idle [milk]"]),
         Idea(["Can she add bread?", "Two of three copies"], "guess 4", ["n1 dead", "Phone unknown"]),
     ],
     5: [
         Idea(["Why two?", "Ann reads"], "run 05_quorum/weak",
-            ["cut", "Phone saved [milk bread]", "Phone saved [milk]"]),
+            ["cut", "Phone saved [milk bread]", "Phone idle [milk]"]),
         Idea(["Now W = 2", "Heal"], "figure overlap",
             lambda it: it["ends"]["n1 n2|n2 n3"]["found"] and not it["ends"]["n1|n3"]["found"]),
-        Idea(["Heal"], "run 05_quorum/eventual", ["cut", "Phone saved [milk]", "n4 has [milk,bread]"]),
+        Idea(["Heal"], "run 05_quorum/eventual", ["cut", "Phone idle [milk]", "n4 has [milk,bread]"]),
         Idea(["Are 3 and 3"], "figure all_or_one", ["n3 dead", "Ann unknown"], "kill n3, Ann add"),
         Idea(["Are 3 and 3"], "run 05_quorum/two_or_three",
             ["n3 dead", "Phone saved [milk bread]", "Phone unknown"]),

@@ -101,12 +101,15 @@ class Phone:
         self.wanted = item
         value = self.wrote = f"{self.items} {item}".strip() if item else self.plan.shopping[-1]
         self._show("waiting", adding=item)
+        if not item:
+            self.shop.promised = []
         result = await self._ask(item or value, lambda via: self._put(value, via))
         if result is None:
             return self._fail(Reason.NO_ANSWER)
         if result.outcome is not Outcome.OK:
             return self._show(result.outcome)
         self.has_seen(result, value)
+        self.shop.promised = [*dict.fromkeys([*self.shop.promised, item or value])]
         self._show("saved")
         if self.plan.refresh:
             await self.shop.world.sleep(REFRESH_MS / 1000)
@@ -115,6 +118,7 @@ class Phone:
     async def read(self) -> None:
         """Open the cart."""
         self._show("waiting", "reading …")
+        promised = self.shop.promised
         result = await self._ask("", lambda via: self.shop.world.get(self.shop.key, via=via))
         if result is None or result.outcome is not Outcome.OK:
             return self._fail(Reason.NO_ANSWER)
@@ -122,7 +126,14 @@ class Phone:
         self.carts_read = len(result.values)
         if not self.items:
             return self._fail(Reason.EMPTY)
-        self._show("saved", "✓ just read" if self.carts_read < 2 else f"✓ {self.carts_read} carts, merged")
+        read = "just read" if self.carts_read < 2 else f"{self.carts_read} carts, merged"
+        items = self.items.split()
+        if missing := [item for item in promised if item in self.shop.promised and item not in items]:
+            self._show("failed", f"✕ no {missing[-1]}")
+        elif set(items) <= set(self.shop.promised):
+            self._show("saved", f"✓ {read}")
+        else:  # a gift card, or an item from a write without an ok, or from an earlier cart
+            self._show("idle", read)
 
     async def _pay(self) -> None:
         """Let the server check the gift card, and write what is left on it."""

@@ -101,6 +101,7 @@ class ClusterFigure:
         self.shop = shop = self.cluster_class(self.plan, self.rule())
         self.todo = [*self.plan.steps]
         self.phones = {plan.owner: Phone(plan, shop) for plan in self.plan.phones}
+        shop.promised = [] if self.plan.card else self.plan.value.split()
         self._write_first()
         shop.begin_scene()
 

@@ -81,12 +81,14 @@ class RecordedCluster(FigureCluster):
             case e.OpEnded(node=node, outcome=outcome, kind=kind, values=values):
                 answer, status = SHOWN[outcome]
                 title = self.titles.get(event.op, ANY_PHONE)
-                self.titles[self.fly(event.at_ms, answer, node, PHONE)] = title
+                is_read = outcome == "ok" and kind == "get"  # a film checks no answer, so no check mark
+                carts = [_cart(value) for value in values if is_read]
+                self.titles[self.fly(event.at_ms, "cart" if is_read else answer, node, PHONE, *carts)] = title
                 self._turn_to(event.at_ms, title, node)
                 found = _cart(b" ".join(values)) if kind == "get" else self.cart_of(event.op)
                 items = {"items": _cart(found.encode())} if outcome == "ok" else {}
-                if outcome == "ok" and kind == "get" and not values:
-                    status = "nothing found"
+                if is_read:
+                    answer, status = "idle", "just read" if values else "nothing found"
                 self._show(event.at_ms + TRAVEL_MS, state=answer, status=status, **items)
 
     def _note_holds(self) -> None:

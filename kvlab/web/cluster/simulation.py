@@ -93,6 +93,8 @@ class FigureCluster:
         self.spilled: dict[NodeId, tuple[str, str]] = {}  # as in DrawnServer, with the time on it
         self.unknown = UnknownDisks(self.key)
         self.saved = ""  # the last cart that Plum said ok to
+        self.promised: list[str] = []
+        """The items that the phones have added with an ok, since one of them began a new cart."""
         self.receipts: dict[str, Receipt] = {}
         self.logs: Logs | None = None
         if self.world.stage.elections:
