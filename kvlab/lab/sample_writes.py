@@ -52,6 +52,12 @@ def next_value(
     return _cart({*has, new[0]}) if new else wanted[0]
 
 
+def balance(key: Key, values: Sequence[bytes]) -> bytes | None:
+    """Return the value that `next_value` pays from, or None if these are no gift card."""
+    amounts = {value: amount for value in values if (amount := dollars(key, (value,))) is not None}
+    return min(amounts, key=amounts.__getitem__, default=None)
+
+
 def _amounts(key: Key, values: Sequence[bytes]) -> list[int]:
     return [amount for value in values if (amount := dollars(key, (value,))) is not None]
 

@@ -187,9 +187,19 @@ class _Ended:
             return ""
         keep = they((name for name in self.have if set(self.stored[name]) == set(both)), "keeps", "keep")
         others = [value for value in both if value != self.op.value]
+        if own := self._own_unknown_write(others):
+            start = f"{self.who}'s {bracketed(own)} got no ok, but was stored. The new write hadn't seen it"
+            return fitted(f"{start}, so {keep} both, as siblings.", f"{start}, so it's a sibling.")
         unseen = bracketed(others[0]) if len(others) == 1 else "the other values"
         start = f"{self.who}'s write hadn't seen {unseen}, so {keep}"
         return fitted(f"{start} {contents(both)} side by side, as siblings.", f"{start} siblings.")
+
+    def _own_unknown_write(self, values: list[bytes]) -> bytes | None:
+        """Return the only other sibling, if this client's last write has left it without an ok."""
+        writes = (op for op in reversed(self.model.operations.values()) if [op.value] == values)
+        write = next((op for op in writes if op.key == self.op.key), None)
+        is_own = write is not None and client(write) == self.who and write.outcome == "unknown"
+        return values[0] if is_own else None
 
     def _merges(self) -> bool:
         """Return whether the client has just read two siblings, and writes something else."""

@@ -6,6 +6,9 @@ has left her. Such lines have a context for each server, so after a move her wri
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from itertools import islice
+
 from kvlab.copies import Key
 from kvlab.facts.stale_replicas import copies_of, replicas_of
 from kvlab.lab import sample_writes
@@ -13,6 +16,7 @@ from kvlab.messages import NodeId
 from kvlab.script.client import NOTHING, Client
 from kvlab.text.script_words import quoted
 from kvlab.trace.cluster_state import Model
+from kvlab.trace.operation import TracedOperation
 
 ANN, BEN = "Ann", "Ben"
 IN_A_SCRIPT = {ANN: "", BEN: "ben"}
@@ -84,10 +88,33 @@ class Customers:
     def put_line(self, model: Model, key: Key, value: str = "") -> str:
         line = f"put {quoted(key)} {quoted(value or self.next_value(model, key))}{self._sender(model)}"
         via, client = self.server(model), self._client
+        if client is not None and not client.world.stage.contexts:
+            line = self._as_a_payment(line, model, key, has_conditions=client.world.stage.conditions)
         has_roamed = (
             self.active == ANN and client is not None and via is not None and client.has_roamed(key, via)
         )
         return f"{line} roaming" if has_roamed else line
+
+    def _as_a_payment(self, line: str, model: Model, key: Key, *, has_conditions: bool) -> str:
+        """Let a write to a gift card go by what is on the card: with an "only if", or else after a read."""
+        balance = sample_writes.balance(key, self._on_their_side(model, key))
+        if balance is None:
+            return line
+        if has_conditions:
+            return f"{line} if {quoted(balance)}"
+        seen = (op for op in self._requests(model, key) if op.outcome == "ok")
+        knows = any(balance in (op.value, *op.values) for op in islice(seen, 1))
+        return line if knows else f"{self.get_line(model, key)}\n{line}"
+
+    def _requests(self, model: Model, key: Key) -> Iterator[TracedOperation]:
+        """Yield the active customer's requests for this key, the newest first."""
+        operations = reversed(model.operations.values())
+        return (op for op in operations if op.key == key and (op.client.capitalize() or ANN) == self.active)
+
+    def _on_their_side(self, model: Model, key: Key) -> list[bytes]:
+        via = self.server(model)
+        side = [] if via is None else model.side_of(via)
+        return [value for copy in copies_of(model, key).stored if copy.node in side for value in copy.values]
 
     def _sender(self, model: Model) -> str:
         via = self.server(model)
@@ -100,14 +127,15 @@ class Customers:
 
         With contexts, they know what they have seen. Otherwise, it's what the servers on their side have.
         """
-        stored, via, client = copies_of(model, key).stored, self.server(model), self._client
-        side = [] if via is None else model.side_of(via)
-        known = [value for copy in stored if copy.node in side for value in copy.values]
-        everywhere = [value for copy in stored for value in copy.values]
+        known, client = self._on_their_side(model, key), self._client
+        everywhere = [value for copy in copies_of(model, key).stored for value in copy.values]
         has_contexts = client is not None and client.world.stage.contexts
         if client is not None and has_contexts:
             seen = client.last_seen.get((IN_A_SCRIPT[self.active], key), NOTHING).values
             known = [*seen] if seen or not sample_writes.is_a_card(key, known) else known
+            last = next(self._requests(model, key), None)
+            if last and last.outcome == "unknown" and last.value and not sample_writes.is_a_card(key, known):
+                known = [last.value]  # they still want what they have tried to add
         return sample_writes.next_value(
             key, known, everywhere, is_ben=self.active == BEN, merges=has_contexts
         )

@@ -256,7 +256,7 @@ class Film:
             case e.OpStarted() if not self.crowded and event.op in self.model.operations:
                 self._ask(self.model.operations[event.op])
                 self.tried.append(event.kind)
-            case e.OpEnded(outcome="ok") if (op := self.model.operations.get(event.op)) is not None:
+            case e.OpEnded() if (op := self.model.operations.get(event.op)) is not None:
                 self.gift_card.note(op.client.capitalize() or ANN, op)
             case e.Shown(what="ring") if event.about:
                 self.key = event.about

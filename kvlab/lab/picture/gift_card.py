@@ -21,14 +21,17 @@ class GiftCard:
         return sum(self.paid.values())
 
     def note(self, client: str, op: TracedOperation) -> None:
-        """Take an operation that has ended with ok."""
+        """Take an operation that has ended. Without an ok, it pays nothing, but may load the card."""
         now = dollars(op.key, op.values if op.kind == "get" else (op.value or b"",))
-        if now is None or (op.kind == "get" and op.key != self.key):
+        if now is None or op.outcome == "failed" or (op.kind == "get" and op.key != self.key):
             return
         only_if = None if op.write is None else dollars(op.key, op.write.only_if or ())
         before = self._seen.get(client) if only_if is None else only_if
-        if op.kind != "get" and op.key == self.key and before is not None and now < before:
-            self.paid[client] = self.paid.get(client, 0) + before - now
-        elif op.kind != "get":
+        is_a_payment = op.key == self.key and before is not None and now < before
+        if op.kind != "get" and not is_a_payment:
             self.key, self.loaded, self.paid, self._seen = op.key, now, {}, {}
+        if op.outcome != "ok":
+            return
+        if op.kind != "get" and is_a_payment and before is not None:
+            self.paid[client] = self.paid.get(client, 0) + before - now
         self._seen[client] = now

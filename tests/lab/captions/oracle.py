@@ -379,6 +379,13 @@ RULES = {
         lambda f, keepers, owners:
             among(keepers, [x.node for x in f.all(e.Hinted) if (x.owner, x.key) in f.hints[x.node]])
             and among(owners, [x.owner for x in f.all(e.Hinted)]),
+    rf"{WHO}'s (\[.+?\]) got no ok, but was stored\. The new write hadn't seen it, so "
+    rf"(?:{NODES} keeps? both, as siblings|it's a sibling)":
+        lambda f, who, other, nodes: is_client(f, who) and any(
+            x.value in values(other) and (x.client or "ann") == who.lower()
+            and not f.ever(e.OpEnded, op=x.op, outcome="ok") for x in f.ever(e.OpStarted, key=f.start.key))
+            and any({*values(other), f.start.value} <= set(keys.get(f.start.key, ()))
+                    for keys in f.data.values()),
     rf"{WHO}'s write hadn't seen (\[.+?\]|the other values), so {NODES} keeps? {VALUES} side by side, as "
     r"siblings":
         lambda f, who, other, nodes, both: is_client(f, who) and f.start.value not in values(other)
