@@ -50,12 +50,17 @@ def panels_of(view: View, film: Film, customers: Customers | None) -> Panels:
 
 
 def _last_with_a_line(view: View) -> int:
-    """Return the place of the last event that has a line of code, or -1. A late answer often has none."""
+    """Return the place of the last event that has a line of code, or -1. A late answer often has none.
+
+    If a service of this chapter has taken part, such as the hinted handoff, its last event comes first.
+    """
     if view.op is None or view.source is None:
         return -1
     events, source = view.op.events, view.source
     places = range(len(events))[::-1][:EVENTS_SEARCHED]
-    return next((at for at in places if place(source, events, events[at]) is not None), -1)
+    lines = {at: line for at in places if (line := place(source, events, events[at])) is not None}
+    in_a_service = (at for at, line in lines.items() if line.source in source.services)
+    return next(in_a_service, next(iter(lines), -1))
 
 
 def has_room(size: Size) -> bool:

@@ -1,6 +1,7 @@
 """The source of a stage, for the code tab, and the line that each event belongs to.
 
-A stage that extends an earlier one has several files. The tab shows the one with the line.
+A stage that extends an earlier one has several files, and so has one with a service. The tab shows the one
+with the line.
 
 Events about sending and storing know their line (trace/events.py). For the others, we find one: a request
 arrives at its handler, a reply leaves where the handler creates it, and an answer arrives at the line that
@@ -13,8 +14,8 @@ from __future__ import annotations
 
 import ast
 import re
-from collections.abc import Collection, Iterator, Mapping, Sequence
-from functools import lru_cache
+from collections.abc import Iterator, Mapping, Sequence
+from functools import cache
 from itertools import groupby
 from pathlib import Path
 from typing import Literal, TypeAlias
@@ -24,9 +25,19 @@ import msgspec
 from kvlab.config import OwnCode
 from kvlab.course.pieces.loader import chapter
 from kvlab.design.examples import renamed_example
-from kvlab.stages import STAGES, Stage, source_files
+from kvlab.stages import Stage, source_files
 from kvlab.text.textfile import read_text
-from kvlab.trace.events import AnyEvent, Delivered, MessageDropped, OpEnded, OpStarted, Removed, Sent, Stored
+from kvlab.trace.events import (
+    AnyEvent,
+    Delivered,
+    Hinted,
+    MessageDropped,
+    OpEnded,
+    OpStarted,
+    Removed,
+    Sent,
+    Stored,
+)
 
 Role: TypeAlias = Literal["plain", "keyword", "string", "comment", "name"]
 """What a piece of source is. A `name` is the name of a method or class in its definition."""
@@ -61,7 +72,10 @@ class Source(msgspec.Struct, frozen=True):
     calls: dict[str, str] = {}
     """Your function that a node calls for an event, by the event's name. Only your pieces have this."""
     yours: bool = False
-    messages: Collection[str] = ()  # that the stage in this file sends
+    handlers: dict[str, str] = {}
+    """The file's table `handlers`: the method that answers each type of message."""
+    services: tuple[Source, ...] = ()
+    """The files of the services that the stage in this file imports."""
 
     def file(self, name: str) -> Source:
         """Return the file that an event calls by this name, or "" is this file."""
@@ -81,18 +95,13 @@ class Source(msgspec.Struct, frozen=True):
         return None
 
     def handler(self, kind: str) -> tuple[Source, Method] | None:
-        """Find what answers this type of message: `on_keep` for Keep, or else a line of the table."""
+        """Find the method that answers this type of message: the stage's own, or else that of a service."""
         ours = "on" + re.sub("([A-Z])", r"_\1", kind).lower()
-        return self.named(kind) or self.named(ours) or self._in_table(kind)
+        return self.named(kind) or self.named(ours) or self._in_a_service(kind)
 
-    def _in_table(self, kind: str) -> tuple[Source, Method] | None:
-        """Find the last line of the table `handlers`, in the first stage that has this type of message."""
-        files = (self, *self.inherited)
-        for source in (*(one for one in reversed(files) if kind in one.messages), *files):
-            for number in range(len(source.lines), 0, -1):
-                if "self.handlers" in "".join(text for text, _ in source.lines[number - 1]):
-                    return source, Method("", "handlers", number, number, {})
-        return None
+    def _in_a_service(self, kind: str) -> tuple[Source, Method] | None:
+        services = (service for source in (self, *self.inherited) for service in source.services)
+        return next((one.named(one.handlers[kind]) for one in services if kind in one.handlers), None)
 
 
 class CodeLine(msgspec.Struct, frozen=True):
@@ -132,15 +141,20 @@ def _yours(stage: Stage, own_code: OwnCode) -> Iterator[Source | None]:
 def _parse_file(path: Path) -> Source | None:
     """Read and parse a file. Return None if that fails, as it can while you edit the file."""
     try:
-        source = parsed(short_path(path), read_text(renamed_example(path) or path))
+        return parsed(short_path(path), read_text(renamed_example(path) or path))
     except (OSError, SyntaxError, ValueError):
         return None
-    messages = next((stage.messages for stage in STAGES if f".{path.stem}:" in stage.path), {})
-    return msgspec.structs.replace(source, messages=messages)
 
 
-read = lru_cache(maxsize=9)(_parse_file)
-"""Does the same for a file of kvlab, which doesn't change while kvlab runs."""
+@cache
+def read(path: Path) -> Source | None:
+    """Read a file of kvlab's stages, with its services. It doesn't change while kvlab runs."""
+    if (source := _parse_file(path)) is None:
+        return None
+    names = re.findall(r"^from kvlab\.services\.(\w+) import", read_text(path), re.MULTILINE)
+    paths = (path.parents[1] / "services" / f"{name}.py" for name in names)
+    services = [_parse_file(one) for one in paths if "self.handlers" in read_text(one)]
+    return msgspec.structs.replace(source, services=tuple(filter(None, services)))
 
 
 def short_path(path: Path) -> str:
@@ -152,7 +166,19 @@ def short_path(path: Path) -> str:
 
 def parsed(path: str, text: str) -> Source:
     tree = ast.parse(text)
-    return Source(path, tuple(_lines(text)), tuple(_methods(tree, "")))
+    return Source(path, tuple(_lines(text)), tuple(_methods(tree, "")), handlers=dict(_handlers(tree)))
+
+
+def _handlers(tree: ast.AST) -> Iterator[tuple[str, str]]:
+    """Yield each `Keep: self.on_keep` of a table, and each `self.handlers[Keep] = self.on_keep`."""
+    for node in ast.walk(tree):
+        match node:
+            case ast.Dict(keys, values):
+                for key, value in zip(keys, values, strict=True):
+                    if isinstance(key, ast.Name) and isinstance(value, ast.Attribute):
+                        yield key.id, value.attr
+            case ast.Assign([ast.Subscript(slice=ast.Name(kind))], ast.Attribute(attr=method)):
+                yield kind, method
 
 
 def _methods(tree: ast.AST, owner: str) -> Iterator[Method]:
@@ -247,6 +273,8 @@ def _place(
             return _at_line(source, asked, "answers what this line sent") if asked and asked.line else None
         case Sent() | MessageDropped():
             return None
+        case Hinted(what="kept" | "merged"):
+            return _at_method(source.handler("KeepHint"), "happens here")
         case _:
             last = _last_step(events, event)
             return _at_line(source, last, "comes after this line") if last else None

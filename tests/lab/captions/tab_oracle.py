@@ -238,11 +238,9 @@ def sent_it(f, msg):
 
 
 def is_handler(f, kind):
-    """Return whether the line begins the method for this kind of message, or adds that to the table."""
-    if "self.handlers" not in f.code:
-        return re.search(rf"def (on_)?{kind}\(", f.code, re.IGNORECASE)
-    services = {"KeepHint": "handoff", "FindHint": "handoff", "Keep": "mirror"}
-    return services.get(kind, "transfer" if f.stage.ring else "Following") in f.code
+    """Return whether the line begins the method for this kind of message. A heartbeat is an empty Append."""
+    name = "Append" if f.stage.elections and kind == "Heartbeat" else kind
+    return re.search(rf"def (on)?{name.replace('_', '')}\(", f.code.replace("_", ""), re.IGNORECASE)
 
 
 def is_called(f):
@@ -358,6 +356,7 @@ RULES = {
     r"was sent from here": lambda f: is_a(f, e.MessageDropped)
         and (f.sent[f.event.msg].answers or sent_it(f, f.event.msg)),
     r"arrives here": lambda f: is_a(f, e.Delivered) and is_handler(f, f.event.kind),
+    r"happens here": lambda f: is_a(f, e.Hinted) and is_handler(f, "KeepHint"),
     r"is created here": lambda f: f"return {f.event.kind}(" in f.code,
     r"is the answer from here": lambda f: is_handler(f, f.sent[f.event.answers].kind),
     r"answers what this line sent": lambda f: sent_it(f, f.sent[f.event.msg].answers),

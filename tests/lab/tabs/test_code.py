@@ -135,13 +135,13 @@ def test_an_event_without_code_belongs_to_no_line() -> None:
     assert places(TINY, shot(unasked)) == {("Delivered", "Keep"): None, ("Delivered", "Kept"): None}
 
 
-def test_a_stage_with_one_handler_for_all_messages_shows_that_handler() -> None:
+def test_a_message_that_a_service_answers_shows_the_method_of_that_service() -> None:
     mirrored = source_of(stages.find(2))
     assert mirrored is not None
     found = mirrored.handler("Pull")
     assert found is not None
     source, method = found
-    assert "self.mirror.handlers" in "".join(text for text, _ in source.lines[method.first - 1])
+    assert "def on_pull(" in "".join(text for text, _ in source.lines[method.first - 1])
 
 
 @pytest.mark.parametrize("stage", [1, 4, 5, 6, 8, 9])
@@ -196,7 +196,7 @@ def test_the_code_of_every_stage_can_be_shown(stage: int) -> None:
     assert source is not None
     assert source.path == f"kvlab/stages/{Path(source.path).name}"
     assert all(source.named(name) for name in ("put", "get", "delete"))
-    assert source.handler("Keep")
+    assert bool(source.handler("Keep")) == ("Keep" in stages.find(stage).messages)
 
 
 def test_a_broken_or_missing_file_gives_no_source(tmp_path: Path) -> None:
