@@ -43,6 +43,8 @@ BYSTANDER, DEAD_BAR = "#6b7380", "#3a1f1f"
 STATES = {"up": ("●", "up", GOOD), "down": ("✗", "dead", BAD), "paused": ("‖", "paused", ACCENT)}
 NAME_COLUMNS = 5
 """Columns of a card's head that its name and its margins take."""
+NARROW_WORDS_COLUMNS = 100
+"""With fewer columns, a projector shows ordinary letters better than a word in narrow block letters."""
 URGENT = 1
 """The last rank of the notes that a card never leaves out for large letters."""
 
@@ -65,7 +67,11 @@ def draw(canvas: Canvas, box: Box, server: Server, scene: Scene, pointed: str, *
             center_lines(canvas, beside, single_server_card.headline(server, scene, beside.width), click)
         label = list(_label(server, inside.width))
         ranked = [*label, *single_server_card.lines_of(server, scene, inside.width, rows - len(label))]
-    elif large and (readable := _for_the_back_row(server, scene, inside)) is not None:
+    elif (
+        large
+        and _is_legible(server, inner, canvas)
+        and (readable := _for_the_back_row(server, scene, inside)) is not None
+    ):
         ranked, spilled = readable
     elif dead:
         lost = shortened(_lost(server, scene, inner), rows - 1, inner, "…")
@@ -75,6 +81,16 @@ def draw(canvas: Canvas, box: Box, server: Server, scene: Scene, pointed: str, *
     _head(canvas, box, server, click, spilled)
     center_lines(canvas, inside, ranked, click)
     return color
+
+
+def _is_legible(server: Server, width: int, canvas: Canvas) -> bool:
+    """Return whether large letters are easier to read on this card than ordinary ones."""
+    values = [*server.values, *(value for hint in server.hints for value in hint.values)]
+    text = printable(values[0]) if values else "empty"
+    if server.state == "down":
+        text = "dead"
+    is_narrow = any(len(row) > width for row in large_font.at_size(text, wide=True))
+    return canvas.width >= NARROW_WORDS_COLUMNS or not is_narrow or not any(map(str.isalpha, text))
 
 
 def _for_the_back_row(server: Server, scene: Scene, inside: Box) -> tuple[list[Ranked], Span | None] | None:
@@ -97,7 +113,7 @@ def _for_the_back_row(server: Server, scene: Scene, inside: Box) -> tuple[list[R
 def _headline(server: Server, scene: Scene, width: int) -> list[Line]:
     """Return the one thing that the card is about, in large letters. [] if there is no such thing."""
     if server.state == "down":
-        return [[Span(row, BAD)] for row in large_font.large("dead", width)]
+        return [[Span(row, BAD)] for row in large_font.large_value("dead", width)]
     if len(server.hints) == 1 == len(server.hints[0].values) and not server.values:
         note = server.hints[0]
         rows = large_font.large_value(printable(note.values[0]), width)
@@ -111,7 +127,7 @@ def _headline(server: Server, scene: Scene, width: int) -> list[Line]:
             [Span(row, tint(items_of(value)[-1]))] for row in large_font.large_value(printable(value), width)
         ]
     if server.replica and server.known and server.copy is None and not server.more and _lacks(scene):
-        return [[Span(row, BAD)] for row in large_font.large("empty", width)]
+        return [[Span(row, BAD)] for row in large_font.large_value("empty", width)]
     return []
 
 
