@@ -14,7 +14,7 @@ from kvlab.lab.screen.last_load import at_last_load, last_load_sentence
 from kvlab.lab.screen.load_captions import lasting_failure, load_sentence, next_key
 from kvlab.lab.tabs.view_model import Caption, View
 from kvlab.lab.tour_runner import TourRunner
-from kvlab.lab.tours.tour import NO_TOUR, Offer
+from kvlab.lab.tours.tour import GO_BACK, NO_TOUR, Offer
 from kvlab.trace.events import Shown
 
 
@@ -79,6 +79,8 @@ def _of_offer(offer: Offer, said: str, has_checked: bool) -> Caption:
         return Caption(
             str(offer.stopped), "The tour stops here. Check your code.", f"check_piece {offer.check}"
         )
+    if offer.text == GO_BACK:  # your own experiment comes first
+        return Caption(said, do="tour", aside=f"Enter: {GO_BACK}")
     if not offer.over:
         said = offer.ending or str(offer.stopped or said)
         return Caption(said, offer.text, "tour", f"{offer.number} of {offer.of}" if offer.number else "")

@@ -95,7 +95,8 @@ def test_tour_stops_where_a_wrong_file_makes_the_next_step_pointless(saved):
 def test_a_stopped_tour_names_the_server_and_the_check(saved):
     text = printed(saved(9, ours=7), presses=4)
     assert re.search(r"The tour expected that n\d has milk and bread", text)
-    assert "Held: a write during a cut. Broke: step 3. To see why, run: kvlab check mydb-9 --piece" in text
+    assert re.search(r"Held: a write during a cut. Stopped: we expected that n\d has milk and bread.", text)
+    assert "To see why, run: kvlab check mydb-9 --piece" in text
     assert "--only repairs_again_and_again" in text
 
 

@@ -63,10 +63,10 @@ def _step(canvas: Canvas, y: int, text: str, do: str = "", aside: str = "") -> N
     aside = f"  ({aside})" if aside and cell_len(key + text + aside) + 6 <= canvas.width else ""
     text = fit(text, canvas.width - len(key) - 2)
     x = (canvas.width - cell_len(key + text + aside) - 1) // 2
-    click = "go_on" if key else ""
+    click = "go_on" if key or (do and aside) else ""
     x = canvas.put(x, y, key, BACKGROUND, ACCENT, bold=True, click=click)
     x = canvas.put(x + 1, y, text, ACCENT, click=click)
-    canvas.put(x, y, aside, DIM)
+    canvas.put(x, y, aside, DIM, click="" if key else click)
 
 
 def time_line(canvas: Canvas, y: int, at: Moment) -> None:

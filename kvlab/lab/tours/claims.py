@@ -10,6 +10,7 @@ from kvlab.course.mydb.check_thresholds import CARTS_MAX, MOVED_PERCENT
 from kvlab.facts.design.placement import placement_of
 from kvlab.facts.stale_replicas import replicas_of, values_on
 from kvlab.lab.captions.words import COLUMNS
+from kvlab.lab.drawing.format_values import fit
 from kvlab.lab.sample_writes import CART
 from kvlab.trace.cluster_state import Model
 from kvlab.trace.operation import TracedOperation
@@ -24,12 +25,12 @@ class Claim(NamedTuple):
     applies: Test = lambda _: True  # if not, the step shows nothing about it
 
 
-def summary(results: Mapping[Claim, bool], *, stopped_at: int | None = None) -> str:
-    """Return two lines: what has held, and what hasn't. `stopped_at`: the step that has stopped the tour."""
+def summary(results: Mapping[Claim, bool], *, stopped: str = "") -> str:
+    """Return two lines: what has held, and what hasn't. `stopped`: what a step has waited for in vain."""
     held = [claim.name for claim, has_held in results.items() if has_held]
     failed = [claim.name for claim, has_held in results.items() if not has_held]
-    if stopped_at is not None:
-        failed.insert(0, f"step {stopped_at}" if stopped_at else "the first write")
+    if stopped:
+        return f"{_listed('Held', held)}\n{fit(f'Stopped: we expected that {stopped}.', COLUMNS)}"
     if not failed:
         return f"{_listed('Held', held)}\nNothing broke on this one day. The checks try much more."
     return f"{_listed('Held', held)}\n{_listed('Broke', failed)}"
@@ -89,9 +90,9 @@ def finds(*values: bytes) -> Test:
 
 
 def misses_no_write(model: Model) -> bool:
-    """The last read has given an error, or a right answer."""
+    """The last read has given an error, or has missed no acknowledged write."""
     op = _last(model, "get")
-    return op is not None and op.anomaly is None
+    return op is not None and (op.anomaly is None or op.anomaly.kind != "missed")
 
 
 def finds_the_last_ok(model: Model) -> bool:

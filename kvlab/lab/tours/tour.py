@@ -42,6 +42,7 @@ HARMLESS = (*WAITS, "get", "expect", "check", "say", "predict", "show", "cluster
 """Commands that leave the tour as it is. A `cluster` line is only ever the first one of a log."""
 NO_TOUR = "A tour would change your data. For one, open the lab without --data-dir."
 NO_MISTAKE = "This tour found no mistake in your code. The checks try much more."
+GO_BACK = "Go back to the tour, on a fresh cluster."
 TRY_AGAIN = "Try this step again, on a fresh cluster."
 
 
@@ -134,7 +135,7 @@ class Tour:
             return self._repeat(start, f"The tour needs {needs}. Start a fresh cluster.")
         gone = step.needs is not None and self._reached and not (begun or step.needs(model))
         if gone or self._strayed(model, log, progress, begun):
-            return self._repeat(progress, "Go back to the tour, on a fresh cluster.")
+            return self._repeat(progress, GO_BACK)
         # The lines that wait belong to a step, also if the reader did it by hand.
         owed = progress.lines[len(self._progress.lines) :]
         waits = list(takewhile(lambda line: not _without([line], WAITS), reversed(owed)))[::-1]
@@ -194,7 +195,7 @@ class Tour:
         alone = Counter(_without(log, ("cluster",))) <= ours
         check = _suspect(model) if alone else None
         task_check = self._steps[progress.number].check if self.plan.has_checks else None
-        ending = claims.summary(self.results, stopped_at=progress.number) if self.plan.has_checks else ""
+        ending = claims.summary(self.results, stopped=mismatch.expected) if self.plan.has_checks else ""
         return replace(
             again,
             stopped=mismatch,
