@@ -79,6 +79,7 @@ class ClusterPane(Widget, can_focus=True):
         self._is_catching_up = False
         controls.handlers |= {
             "command": self._line.open,
+            "begin_line": lambda word: self._line.open(f"{word} "),
             "save": lambda: self._line.open("save "),
             "go_to": lambda: self._line.open("goto "),
         }

@@ -28,7 +28,7 @@ from kvlab.lab.screen.last_load import at_last_load
 from kvlab.lab.tabs.view_model import Narration, View
 from kvlab.messages import OpId
 from kvlab.script.parse import Line, Scenario
-from kvlab.script.run import play
+from kvlab.script.run import config_of, play
 from kvlab.script.step_result import Step
 
 READ_S = 1.5
@@ -80,6 +80,7 @@ class Talk:
             "next": self._next,
             "back": lambda: self._go_to(self.presenter.on_screen - 1),
             "jump": lambda step: self._go_on(again=self.presenter.go_to(int(step) - 1, self._changes())),
+            "other_part": self._go_to_other_choice,
             "end": lambda: self.runner.driver.resume(),  # here, space is for the next step
             "retry": self._retry,
             "skip": self._skip,
@@ -157,6 +158,14 @@ class Talk:
 
     def _go_to(self, step: int) -> None:
         self._go_on(again=self.presenter.go_to(step))
+
+    def _go_to_other_choice(self) -> None:
+        choices = [config_of(self.scripts[step.script]).choice for step in self.presenter.steps]
+        others = [at for at, choice in enumerate(choices) if choice != self.driver.config.choice]
+        if others:
+            self._go_to(others[0])
+        else:
+            self.runner.say("This demo has only one of the two choices. To compare them, run kvlab lab 2.")
 
     def _retry(self) -> None:
         if self.presenter.phase == "failed":

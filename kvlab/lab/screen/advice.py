@@ -53,6 +53,8 @@ def _after_an_error(view: View, op: TracedOperation) -> str:
     if op.via not in reached or set(members) <= set(reached):
         return ""
     if view.stage.mirrored:
+        if model.config.choice == "cp" and view.narration is not None:
+            return "X jumps to the part with AP, which takes such a write."
         can_switch = model.config.choice == "cp" and not view.is_fixed
         return "X starts over with AP, which takes such a write." if can_switch else _end_the_fault(view)
     stand_in = view.stage.hints and model.config.hints

@@ -23,7 +23,8 @@ MORE_FAULTS = ("P C D", "Choose a cut's sides. Cut one way. Wipe a disk.")
 CUSTOMERS = ("c V O", "Ann or Ben. Their server. Opposite sides of a cut.")
 QUORUMS = ("W R", "Change how many replicas a write needs, or a read.")
 CHOICE = ("X", "Start over with the other choice: CP, or AP.")
-PALETTE = ("^p", "Find any action by its name.")
+OTHER_PART = ("X", "Jump to the part with the other choice: CP, or AP.")
+PALETTE = (";", "Find any action by its name. So does ^p.")
 IN_A_DEMO = (
     ("w g", "Write, or read. K and G take any key."),
     ("k p h", "Kill a server. Cut the network. Heal it."),
@@ -113,6 +114,8 @@ def _first(canvas: Canvas, view: View) -> None:
 def _of_the_stage(view: View) -> list[tuple[str, str]]:
     """Return the keys that change what this chapter is about."""
     rows = {"write_quorum": QUORUMS, "other_choice": CHOICE}
+    if view.narration is not None:
+        rows["other_part"] = OTHER_PART
     return [row for name, row in rows.items() if not actions.find(name).refusal(view)]
 
 

@@ -29,7 +29,7 @@ from kvlab.lab.book.pages.mydb.page import MydbPage
 from kvlab.lab.book.viewport import Viewport
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.widgets import LabCanvas
-from tests.lab.pilot import click_on, did, lab, lines_done, shows, sim, text, until
+from tests.lab.pilot import click_on, did, everything, lab, lines_done, shows, sim, text, until
 
 pytestmark = pytest.mark.long
 
@@ -776,3 +776,22 @@ def test_a_chapter_that_a_sentence_names_is_not_chosen_by_itself():
     assert viewport.chosen is None
     viewport.show(lay_out([Prose(back), Button("Next", OpenChapter(6))], 60, Theme()), 10)
     assert viewport.chosen.link == OpenChapter(6)
+
+
+@pytest.mark.parametrize("key", ["semicolon", "ctrl+p"])
+def test_in_a_lesson_the_palette_finds_a_command_and_shows_its_prompt(key: str) -> None:
+    async def find(pilot: Pilot[None], app: LabApp) -> None:
+        await shows(pilot, app, "Esc chapters")
+        await pilot.press(key)
+        await until(pilot, app, lambda: len(app.screen_stack) > 1, "the palette")
+        await pilot.press(*"clock")
+        await until(pilot, app, lambda: "(:skew)" in everything(app), "what is found")
+        await pilot.press("home", "shift+end", *"skew")
+        await until(pilot, app, lambda: "(:inbox)" not in everything(app), "nothing else to be found")
+        await pilot.press("enter")
+        await until(pilot, app, lambda: len(app.screen_stack) == 1, "the palette to close")
+        await shows(pilot, app, "5/5 up")
+        await pilot.press(*"n2")
+        await until(pilot, app, lambda: "skew n2" in everything(app), "the prompt")
+
+    book(find, 5)
