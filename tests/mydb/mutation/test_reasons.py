@@ -104,6 +104,25 @@ def test_eviction_is_explained_by_its_limit_and_not_by_a_line_that_it_keeps_from
     assert "line 13" not in " ".join([first, *rest])
 
 
+def test_value_that_the_record_lacks_shows_in_the_next_line(tmp_path):
+    loop = "for node in [node for node, one in answers.items() if one != newest]:"
+    text = (
+        solution_text(5)
+        .replace("for node, answer in answers.items():", loop)
+        .replace("answer != newest", "node")
+    )
+    first, *_ = reason_of(tmp_path, "a_repair", "one != newest", "one == newest", text)
+    assert first.endswith("With the change, n1 calls `keep` on n4. Without it, n1 calls `keep` on n2.")
+
+
+def test_of_a_large_result_only_the_part_that_differs_is_told(tmp_path):
+    merge = "def merge(a, b):\n    return {'note': 'x' * 99, 'newest': max(a, b)}\n\n\nclass Dynamo"
+    text = solution_text(5).replace("class Dynamo", merge)
+    text = text.replace("max(answers.values())", "merge(*answers.values())['newest']")
+    first, *_ = reason_of(tmp_path, "an_old_answer_first", "max(a, b)", "min(a, b)", text)
+    assert first.endswith("has `(T+2, 'milk')` in `['newest']`. Without it, it has `(T+56, 'bread')` there.")
+
+
 def test_bug_in_the_reason_costs_only_the_reason(monkeypatch, tmp_path):
     monkeypatch.setattr(compare, "first_difference", None)
     (reason,) = reason_of(tmp_path, *CASES["same condition"])

@@ -225,6 +225,10 @@ def _result(changed: Line, usual: Line) -> Pair | None:
     one, other = changed.execution.call, usual.execution.call
     if not (changed.is_the_last and usual.is_the_last and differ(one.result, other.result)):
         return None
+    path, *parts = changed_part(one.result, other.result)
+    if path and len(full_text(one.result) + full_text(other.result)) > 2 * ROOM:
+        first, second = (as_code(part) if part is not MISSING else "nothing" for part in parts)
+        return f"the result of {_called(one)} has {first} in `{_path_text(path)}`", f"it has {second} there"
     if outcome(changed) and _bare_outcome(changed) != _bare_outcome(usual):
         return _outcomes(changed, usual)
     first, second = as_two_codes(one.result, other.result)
@@ -243,13 +247,15 @@ def _variables(changed: Line, usual: Line) -> Iterator[Pair]:
         if not differ(one, other):
             continue
         path, one, other = changed_part(one, other)
-        entry = name + "".join(
-            f".{part.name}" if type(part) is Field else f"[{short(part)}]" for part in path
-        )
+        entry = name + _path_text(path)
         first, second = as_two_codes(one, other)
         if (first, second) not in told:
             told.add((first, second))
             yield _has(entry, one, first, name in ones), _has(entry, other, second, name in others)
+
+
+def _path_text(path: list[object]) -> str:
+    return "".join(f".{part.name}" if type(part) is Field else f"[{short(part)}]" for part in path)
 
 
 def _has(name: str, value: Any, text: str, is_assigned: bool) -> str:

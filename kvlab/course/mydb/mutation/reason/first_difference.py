@@ -27,11 +27,13 @@ def first_difference(changed: RecordedStory, usual: RecordedStory, line: int) ->
     ones, others = _outline(changed, lines), _outline(usual, lines)
     in_step = [*takewhile(lambda pair: _place(pair[0]) == _place(pair[1]), zip(ones, others, strict=False))]
     touched = [pair for pair in in_step if pair[0].statement.line in lines]
-    for one, other in sorted(touched, key=_end):
-        if found := effects(Line(changed, one), Line(usual, other)):
-            with_it, without_it = (", and ".join(side) for side in zip(*found, strict=True))
-            words = f"The first difference comes {_where(changed, one, line)}. {both(with_it, without_it)}"
-            return FirstDifference(words, one)
+    calls = {one.call for one, _ in touched}  # a record lacks some values, but a line nearby may show them
+    nearby = [pair for pair in in_step if pair[0].call in calls]
+    for pairs, opening in ((touched, "The first difference comes"), (nearby, "A difference shows")):
+        for one, other in sorted(pairs, key=_end):
+            if found := effects(Line(changed, one), Line(usual, other)):
+                told = (", and ".join(side) for side in zip(*found, strict=True))
+                return FirstDifference(f"{opening} {_where(changed, one, line)}. {both(*told)}", one)
     if len(in_step) < max(len(ones), len(others)):
         sides = _next_line(changed, ones[len(in_step) :]), _next_line(usual, others[len(in_step) :])
         return FirstDifference(f"The runs part in what runs next. {both(*sides)}")
