@@ -1,4 +1,5 @@
 // What the editor gets after its first paint. A reader can type and check without any of it.
+import { addTypeOver } from "./brackets.js";
 import { addCompletion } from "./completion.js";
 import { addDedent } from "./dedent.js";
 import { loadStyles } from "./load.js";
@@ -7,6 +8,7 @@ import { addSyntaxCheck } from "./syntax-check.js";
 
 export async function addExtensions(editor, engine) {
   addDedent(editor);
+  addTypeOver(editor);
   await loadStyles("extensions.css");
   addSyntaxCheck(editor, engine);
   await addSearch(editor);

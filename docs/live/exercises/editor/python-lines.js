@@ -11,7 +11,7 @@ export function onlyCode(text) {
   );
 }
 
-const count = (pattern, code) => code.match(pattern)?.length ?? 0;
+export const count = (pattern, code) => code.match(pattern)?.length ?? 0;
 
 /** Return whether this code has a bracket that isn't closed. */
 export const hasOpenBracket = (code) => count(/[([{]/g, code) > count(/[)\]}]/g, code);
