@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from playwright.sync_api import BrowserContext, Page, expect
+from playwright.sync_api import BrowserContext, Page, Route, expect
 
 from tests.site.exercise_page import PATIENCE_MS, button, open_page, says, write, written
 from tests.site.pages import CHECK
@@ -156,12 +156,120 @@ def test_completion_offers_names_of_kvlab_and_of_the_readers_class(page: Page, a
     page.keyboard.press("Tab")
     assert written(page) == DESIGN + "self.sleep"
 
-    for keys in ("un", "myself.", "self.me\n# self.", '"self.', "self.slp"):
+    for keys in ("myself.", "self.me\n# self.", '"self.', "self.slp"):
         type_at_the_end(page, DESIGN, keys)
         expect(options).to_have_count(0)
     type_at_the_end(page, DESIGN.replace("(kvlab.Node)", "(Other)"), "self.un")
     expect(options).to_contain_text(["unpack", "unrelated", "unsent"])
     expect(options).to_have_count(3)
+
+
+WITH_NAMES = '''import os.path, json as maps
+from bisect import (bisect,
+    insort as mark_place)
+MAX_CARTS, MAX_AGE = 3, 9
+
+def maybe(first, other=(1, 2)):
+    """Say perhaps."""
+    mango = 1
+
+class Market:
+    matter = 1
+    async def put(self, many: dict[str, int] = max(1, 2), *manner):
+        print(mat=1)
+        made = [mail for mail in many]
+        for _, (main, mast) in many:
+            with open("mad") as manual:  # mall = 1
+                if map_it := made:
+                    '''
+
+
+@pytest.mark.usefixtures("without_python")
+def test_completion_offers_the_names_in_scope_and_those_of_python(page: Page, axe: Path) -> None:
+    open_editor(page)
+    options = page.locator(".ace_autocomplete .ace_line:visible")
+    offered = f"{EDITOR}.completer.completions?.filtered.map((one) => one.value)"
+    type_at_the_end(page, WITH_NAMES, "ma")
+    expect(options.first).to_have_text("made Your variable, line 14")
+    own = "made main manner manual many map_it maps mark_place mast maybe"
+    assert page.evaluate(offered) == [*own.split(), "map", "max"]
+    page.keyboard.type("y")
+    expect(page.get_by_role("tooltip")).to_have_text("maybe(first, other)Say perhaps.")
+    expect_no_violations(page, axe)
+
+    indent = "\n" + " " * 20
+    for keys, result in {
+        "MAX_C\n": "MAX_CARTS",
+        "sorte\n": "sorted",
+        "map\nx": f"map{indent}x",  # although `map_it` comes first
+        "while 1: break\n": f"while 1: break{indent}",  # and not `breakpoint`
+        "import re\nx": f"import re{indent}x",
+        "x = m\nx": f"x = m{indent}x",
+        "# ma\nx": f"# ma{indent}x",
+        "made.ma\nx": f"made.ma{indent}x",
+    }.items():
+        type_at_the_end(page, WITH_NAMES, keys)
+        assert written(page).rstrip() == (WITH_NAMES + result).rstrip()
+    for keys in ("for ma", "def ma", "with x as ma"):
+        type_at_the_end(page, WITH_NAMES, keys)
+        expect(options).to_have_count(0)
+    type_at_the_end(page, WITH_NAMES, "for x in sor")
+    page.keyboard.press("Tab")
+    assert written(page).endswith("in sorted")
+
+
+TYPED = [
+    "best = max(first,\nsecond)",
+    "best = max(min(a,\nb), [c,\nd])",
+    "best = max(\na\n)",
+    "best = {\n1: 2,\n}",
+    "best = {\n1: 2}",
+    "best = f(g(a), ')')",
+    '"""Two\nlines."""',
+]
+
+
+@pytest.mark.usefixtures("without_python")
+def test_typing_a_statement_with_its_closing_brackets_doubles_none(page: Page) -> None:
+    open_editor(page)
+    for keys in TYPED:
+        type_at_the_end(page, "x = 1\n", keys + "\ny")
+        assert "".join(written(page).split()) == "".join(f"x = 1 {keys} y".split())
+    write(page, "f(g(a)")
+    page.keyboard.press("ArrowLeft")
+    page.keyboard.type(")")
+    assert written(page) == "f(g(a))"  # this one was missing
+
+
+def test_undefined_names_are_marked_and_pyflakes_never_holds_up_a_check(page: Page, axe: Path) -> None:
+    downloads: list[Route] = []
+    page.route("**/editor.zip-*", lambda route: downloads.append(route))
+    open_editor(page)
+    says(page, "Ready")
+    page.evaluate(HOLD_ANSWERS)
+    page.evaluate(f"{EDITOR}.blur(), {EDITOR}.setValue('milk')")  # the page does this, and not the reader
+    page.wait_for_function("Boolean(window.release)")
+    page.evaluate("release()")
+    button(page, "Check").click()
+    expect(page.locator(".kv-wrong-line")).to_be_visible(timeout=PATIENCE_MS)
+    assert downloads == []
+
+    with page.expect_request("**/editor.zip-*", timeout=PATIENCE_MS):
+        write(page, "def put():\n    return milk + len(eggs)\n\nraise ValueError('butter')\n")
+    button(page, "Check").click()
+    expect(page.locator(".kv-result-side")).to_contain_text("butter", timeout=PATIENCE_MS)
+    notice = page.locator(".kv-syntax")
+    assert notice.text_content() == ""  # the check has come first
+
+    downloads[0].continue_()
+    expect(notice).to_have_text("Undefined name in line 2: 'milk' (and 1 more)", timeout=PATIENCE_MS)
+    expect(page.locator(".kv-syntax-underline")).to_have_count(2)
+    expect_no_violations(page, axe)
+
+    page.evaluate("document.querySelector('kv-exercise').checker.stop('A test has stopped it.')")
+    write(page, "bread\n")
+    expect(notice).to_have_text("Undefined name in line 1: 'bread'", timeout=PATIENCE_MS)
+    assert len(downloads) == 1
 
 
 HOLD_ANSWERS = """() => {

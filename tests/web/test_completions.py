@@ -22,3 +22,10 @@ def test_entry_shows_how_to_call_a_method() -> None:
 def test_usage_leaves_out_what_is_only_there_for_type_checkers():
     usages = {one["name"]: one["usage"] for one in completions()["node"]}
     assert usages["put"] == "await self.put(key, value)"
+
+
+def test_keywords_and_builtins_are_offered_once_but_none_of_the_prompt():
+    names = [one["name"] for one in completions()["python"]]
+    assert {"sorted", "ValueError", "await", "None"} <= set(names)
+    assert not {"exit", "__name__"} & set(names)
+    assert len(names) == len(set(names))

@@ -1,16 +1,20 @@
-"""List what the site's editor offers after `self.` and `kvlab.`, with help from the docstrings."""
+"""List the names of kvlab and of Python that the site's editor completes."""
 
 from __future__ import annotations
 
 import ast
+import builtins
 import inspect
 import json
+import keyword
 import re
 from itertools import pairwise
 from pathlib import Path
 
 import kvlab
 from kvlab.design.node import Node
+
+FOR_A_PROMPT = ("copyright", "credits", "exit", "help", "license", "quit")
 
 
 def first_sentence(docstring: str) -> str:
@@ -48,8 +52,17 @@ def entry(name: str, docstring: str | None, used_as: str) -> dict[str, str]:
     return {"name": name, "help": first_sentence(docstring), "usage": used_as}
 
 
+def python_names() -> list[dict[str, str]]:
+    """Return the keywords and the builtins, but for those that only make sense at a prompt."""
+    names = [name for name in dir(builtins) if not name.startswith("_") and not keyword.iskeyword(name)]
+    return [
+        *(entry(name, "Keyword", name) for name in keyword.kwlist),
+        *(entry(name, "Built into Python", name) for name in names if name not in FOR_A_PROMPT),
+    ]
+
+
 def completions() -> dict[str, list[dict[str, str]]]:
-    """Return the public names of `kvlab.Node` and of `kvlab`."""
+    """Return the public names of `kvlab.Node`, of `kvlab` and of Python, each with a line of help."""
     attributes = [entry(name, text, f"self.{name}") for name, text in attribute_docstrings(Node).items()]
     methods = [
         entry(name, method.__doc__, usage(name))
@@ -57,7 +70,7 @@ def completions() -> dict[str, list[dict[str, str]]]:
         if not name.startswith("_")
     ]
     package = [entry(name, getattr(kvlab, name).__doc__, f"kvlab.{name}") for name in kvlab.__all__]
-    return {"node": attributes + methods, "kvlab": package}
+    return {"node": attributes + methods, "kvlab": package, "python": python_names()}
 
 
 def write_completions(site: Path) -> None:

@@ -12,15 +12,18 @@ function bodyOf(lines, header) {
   return end < 0 ? below : below.slice(0, end);
 }
 
-/** Return a method's entry. Its help is the first line of its docstring. */
+/** Return the first line of the docstring below this header, if it has one. */
+export function docstringOf(lines, header, rows) {
+  const [first] = bodyOf(lines, header);
+  return rows[first?.row]?.match(/^\s*"""(.+?)("""|$)/)?.[1].replaceAll("`", "");
+}
+
 function method(lines, line, rows) {
   const [, isAsync, name] = line.code.match(METHOD);
-  const [first] = bodyOf(lines, line);
-  const docstring = rows[first?.row]?.match(/^\s*"""(.+?)("""|$)/)?.[1].replaceAll("`", "");
   const parameters = rows[line.row].match(/\(\s*(?:self\b,?\s*)?(.*)\)/)?.[1] ?? "…";
   return {
     name,
-    help: docstring ?? `Your method, line ${line.row + 1}`,
+    help: docstringOf(lines, line, rows) ?? `Your method, line ${line.row + 1}`,
     usage: `${isAsync ? "await " : ""}self.${name}(${parameters})`,
   };
 }

@@ -58,6 +58,7 @@ CACHE = ROOT / "build" / "engine"
 LEFT_OUT = (
     "__main__.py",
     "cli/",
+    "grade/",
     "lab/book/",
     "lab/browser/",
     "lab/game/",
@@ -68,7 +69,7 @@ LEFT_OUT = (
 """Parts of kvlab that no page imports."""
 
 ONLY_TO_WORK = (
-    *("cluster.py", "course/", "design/probes/", "facts/design/", "fuzz/search.py", "grade/", "lab/"),
+    *("cluster.py", "course/", "design/probes/", "facts/design/", "fuzz/search.py", "lab/"),
     *("game/defense/author_report.py", "game/own_code/check_playback.py", "game/validate_case.py"),
     *("debugger/source_file.py", "facts/large_cluster.py", "monitor/", "scorecard.py", "text/prefix.py"),
     *("game/saved/check_guarantee.py", "game/saved/write.py", "version.py"),
@@ -88,9 +89,16 @@ ENTRY_POINTS = ("kvlab.web.json_api", "kvlab.web.game", "kvlab.web.case_game")
 AS_TEXT = ("kvlab/docs/", "kvlab/chapters/cases/")
 """Folders whose Python files are never imported, so they need no bytecode."""
 
-PACKAGES = {"store": "msgspec", "source": "msgspec", "lab": "textual", "course": "hypothesis"}
+PACKAGES = {
+    "store": "msgspec",
+    "source": "msgspec",
+    "lab": "textual",
+    "course": "hypothesis",
+    "editor": "pyflakes",
+}
 """The library in each file. `source` is the store again, with its source, the lab and the course. The lab
-shows that source, and the course puts the reader's code into it."""
+shows that source, and the course puts the reader's code into it. An editor gets `editor` only once the reader
+has typed."""
 
 FOR_FIGURES = ("pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm", "python.zip", "store.zip")
 
@@ -116,6 +124,7 @@ LIBRARIES = {
 
 NEVER_IMPORTED = (
     "hypothesis/extra",
+    "pyflakes/test",
     "pygments/lexers/[!_dp]*",
     "pygments/styles/[!_d]*",
     "textual/tree-sitter",
