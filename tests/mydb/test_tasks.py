@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from kvlab import stages
 from kvlab.course.mydb import check_thresholds
 from kvlab.course.mydb.declared_promises import lines_to_declare
-from kvlab.course.mydb.excerpts import changes, definitions
+from kvlab.course.mydb.excerpts import changes, definitions, with_constants
 from kvlab.course.mydb.step import mydb
 from kvlab.course.mydb.task import EARLIER
 from kvlab.design.loader import declared
@@ -94,6 +94,11 @@ def test_a_slow_read_in_chapter_8_gets_a_tip_about_get():
     *words, lines = (tip.text for tip in mydb(8).milestone_hints(EARLIER))
     assert "`get`" in "".join(words)
     assert "async def get" in lines
+
+
+def test_function_brings_the_constants_that_it_uses_and_no_others():
+    code = "A = 1\nB = A\nC = 3\ndef f(): return B\ndef g(): return C\n"
+    assert with_constants(code, ["f"]) == {"A", "B", "f"}
 
 
 def test_definitions_keep_their_class_and_their_marks():
