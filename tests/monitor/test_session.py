@@ -237,7 +237,8 @@ def test_the_later_timestamp_overwrites_a_write_from_the_other_side_of_a_cut():
         "That breaks no promise: only one write can win."
     )
     assert (count_texts(tally)["lost"], tally.old, tally.broken) == ("1 lost (overwritten)", 0, None)
-    assert played(5, *lines, "heal", READ, READ)[1].lost == 1
+    again, tally = played(5, *lines, "heal", READ, READ)
+    assert (again, tally.lost) == (sentence, 1)
 
 
 @pytest.mark.parametrize(
@@ -247,11 +248,21 @@ def test_the_later_timestamp_overwrites_a_write_from_the_other_side_of_a_cut():
         (5, (MILK, f"{BREAD} as ann")),
         (5, (MILK, f"{READ} as ben", f"{BREAD} as ben")),
         (5, (MILK, "put cart:42 milk,eggs as ben")),
+        (5, (MILK, "put cart:42 milk,eggs as ben", f"{BREAD} as ben")),
         (5, (MILK, "del cart:42 as ben")),
         (5, (MILK, f"{BREAD} as ben", READ, "put cart:42 eggs")),
         (1, ("put cart:42 milk", "put cart:42 bread as ben")),
     ],
-    ids=["own", "own by name", "read first", "kept", "deleted", "written again", "linearizable"],
+    ids=[
+        "own",
+        "own by name",
+        "read first",
+        "kept",
+        "kept at first",
+        "deleted",
+        "written again",
+        "linearizable",
+    ],
 )
 def test_a_write_that_is_replaced_on_purpose_is_not_overwritten(stage, lines):
     assert last_read(stage, *lines, "get cart:42").is_right
@@ -340,6 +351,15 @@ def test_a_fault_that_is_the_cause_excuses_a_file(lines, reason, tmp_path):
 def test_an_earlier_fault_is_not_the_reason_for_an_old_value_during_a_cut(earlier):
     cut = f"partition {FIRST} cart:42#out | others"
     assert said(8, MILK, *earlier, MILK, cut, "wait 10s", BREAD, READ).endswith("may do that during a cut.")
+
+
+@pytest.mark.long
+def test_without_a_ring_a_fault_counts_until_a_write_has_reached_all_servers(tmp_path):
+    stage = saved(tmp_path, 2, '["convergence"]', '["linearizable"]')
+    pause, cut = ("pause n3", "resume n3", "wait 1m"), "partition n1 | n2 n3"
+    stale = (cut, "put cart:42 bread via n2", "get cart:42")
+    assert said(stage, "put cart:42 milk", *pause, *stale).endswith("makes no promise after a pause.")
+    assert said(stage, *pause, "put cart:42 milk", *stale).endswith("broke its promise.")
 
 
 @pytest.mark.long
