@@ -126,6 +126,7 @@ LOGS = "    async def keep(self, key, value):\n        say('KEEP %s', key)\n    
 
 @pytest.mark.parametrize("world", ["sim", pytest.param("process", marks=pytest.mark.processes)])
 @pytest.mark.parametrize("how", LOGGING)
+@pytest.mark.filterwarnings("ignore:The 'warn' function is deprecated")
 def test_logged_line_is_shown_once_as_a_print_of_its_node(mine: Path, world: str, how: str) -> None:
     mine.write_text(f"{LOGGING[how]}\n{DESIGN}{LOGS}", encoding="utf-8")
     Path("s.scenario").write_text("cluster stage=mine.py nodes=2\nput a 1 via n2", encoding="utf-8")
