@@ -1,7 +1,6 @@
 """Data that multiplies gets a verdict with its line. Data that is only large or wasteful doesn't."""
 
 import ast
-import pickle
 
 import pytest
 
@@ -78,11 +77,11 @@ def test_adding_in_place_costs_only_what_is_new():
     assert cluster.meter.work_bytes == len(text) * (1001 - 2**7)
 
 
-def test_packed_value_is_more_work_if_it_has_many_objects():
+def test_packed_value_is_more_work_than_a_string():
     cluster = Cluster()
     cluster.double(b"x" * 500, 4)
-    cluster.after_a_wait(packed := pickle.dumps([[] for _ in range(100_000)], 5))
-    assert cluster.meter.work_bytes == len(packed) + 100_001 * data_growth.OBJECT_WORK_BYTES
+    cluster.after_a_wait(b"x" * 200_000)
+    assert cluster.meter.work_bytes == 400_000
 
 
 def test_value_that_would_fill_the_memory_needs_no_await(monkeypatch):
@@ -164,6 +163,7 @@ NAMED = {
     "a saved value nests": "the value that it puts on the disk",
     "a queue takes its own entries": "`self.queue`",
     "the ring wraps around again": "`self.ring`",
+    "a hint is logged again while it waits": "`self.disk.log`",
     "news of deaths is passed on": "`self.disk['deaths']`",
 }
 

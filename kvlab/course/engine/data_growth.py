@@ -10,7 +10,6 @@ Invariant: only counts decide. So a slow or busy machine gives the same verdict.
 
 from __future__ import annotations
 
-import pickle
 from collections import Counter, OrderedDict, defaultdict, deque
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
@@ -33,12 +32,12 @@ WORK_BYTES = 80_000_000
 """The bytes of runaway values that a cluster may build, send and save in all.
 
 Less would give a quicker verdict. But a list that multiplies only during a fault passes a released task, and
-one such file needs 35 MB.
+one such file needs 48 MB.
 """
 ROW_WORK_BYTES = 400
 """The work for a new entry of `store`, `disk` or its log. kvlab saves each of them by itself."""
-OBJECT_WORK_BYTES = 40
-"""The extra work for each object in a message or a saved value. Unpacked, it takes far more memory."""
+PACKED_WORK_BYTES = 2
+"""The work for each byte of a message or a saved value. Unpacked, it takes far more memory."""
 BLAMED_WORK_BYTES = WORK_BYTES // 10
 """The work from which a runaway value is the reason that we give, if the check fails in another way first."""
 VALUE_BYTES_MAX = 200_000_000
@@ -52,15 +51,16 @@ SAMPLE_ITEMS = 10_000
 
 
 class Unit(Enum):
-    """What a value's length counts. Of two growing values, the earlier unit is more likely the cause."""
+    """What a value's length counts."""
 
-    ITEMS = "items", 10
-    ROWS = "entries", 100
-    CHARACTERS = "characters", 1
-    BYTES = "bytes", 1
+    ITEMS = "items", 10, 0
+    ROWS = "entries", 100, 0
+    CHARACTERS = "characters", 1, 1
+    BYTES = "bytes", 1, 2
 
-    def __init__(self, word: str, bytes_each: int) -> None:
-        self.word, self.bytes_each = word, bytes_each
+    def __init__(self, word: str, bytes_each: int, rank: int) -> None:
+        """Lengths of one `rank` can be compared. A lower rank may make the higher ones grow."""
+        self.word, self.bytes_each, self.rank = word, bytes_each, rank
 
 
 _UNITS: dict[type, Unit] = {
@@ -120,7 +120,7 @@ class GrowthMeter:
         self._count_waits, self._on_runaway = count_waits, on_runaway
         self._waits_at_start = count_waits()
         self._histories: dict[Site, _History] = {}
-        self._longest = dict.fromkeys(Unit, 0)
+        self._longest = {unit.rank: 0 for unit in Unit}
         self._written_bytes = 0
         self.work_bytes = 0
         """What counts against WORK_BYTES so far."""
@@ -156,8 +156,8 @@ class GrowthMeter:
         waits, added = self._count_waits() - self._waits_at_start, length - history.largest
         if added > 0:
             history.largest = length
-            history.excess += max(0, length - self._longest[unit])
-            self._longest[unit] = max(length, self._longest[unit])
+            history.excess += max(0, length - self._longest[unit.rank])
+            self._longest[unit.rank] = max(length, self._longest[unit.rank])
         if length >= 2 * history.doubled_to:
             if waits != history.doubled_at_wait:
                 history.doublings += 1
@@ -167,7 +167,7 @@ class GrowthMeter:
         allowance = ALLOWANCE_BYTES + BYTES_PER_WAIT * waits + BYTES_PER_WRITTEN_BYTE * self._written_bytes
         if size > allowance and history.doublings >= DOUBLINGS:
             self._runaway_bytes = max(size, self._runaway_bytes)
-            self.work_bytes += _work_on(value, max(1, added) if site.is_in_place else length)
+            self.work_bytes += _work_per_length(unit) * (max(1, added) if site.is_in_place else length)
             if self.work_bytes > WORK_BYTES:
                 self._on_runaway(self.runaway() or _described(site, history))
         if size > VALUE_BYTES_MAX:
@@ -180,20 +180,14 @@ class GrowthMeter:
             for site, history in self._histories.items()
             if history.doublings >= DOUBLINGS and fits(history)
         ]
-        for unit in Unit:
-            if same_unit := [(site, history) for site, history in grown if history.unit is unit]:
-                return _described(*max(same_unit, key=lambda one: (bool(one[0].line), one[1].excess)))
-        return None
+        if not grown:
+            return None
+        return _described(*min(grown, key=lambda one: (one[1].unit.rank, not one[0].line, -one[1].excess)))
 
 
-def _work_on(value: Any, new_length: int) -> int:
-    """Return what it counts against WORK_BYTES to make so much of this value."""
-    unit = _UNITS[type(value)]
-    if unit is Unit.ROWS:
-        return new_length * ROW_WORK_BYTES
-    if type(value) is bytes:  # pickle marks each collection and string that it hasn't packed before
-        return new_length + value.count(pickle.MEMOIZE) * OBJECT_WORK_BYTES
-    return new_length * unit.bytes_each
+def _work_per_length(unit: Unit) -> int:
+    """Return what one item, entry, character or byte of a runaway value counts against WORK_BYTES."""
+    return {Unit.ROWS: ROW_WORK_BYTES, Unit.BYTES: PACKED_WORK_BYTES}.get(unit, unit.bytes_each)
 
 
 def _described(site: Site, history: _History) -> Growth:

@@ -369,7 +369,7 @@ def growth_limits() -> Iterator[str]:
         f"* A larger value counts as work if it has doubled {data_growth.DOUBLINGS} times, each time after "
         "an `await`. It counts whenever you build, send or save it. If you add to it in place, only the "
         f"growth counts. As work, such an entry counts {data_growth.ROW_WORK_BYTES} bytes, and each "
-        f"collection or string in a call or a saved value adds {data_growth.OBJECT_WORK_BYTES}.\n"
+        f"byte of a call or a saved value counts {data_growth.PACKED_WORK_BYTES}.\n"
         f"* If a run fails in another way after {data_growth.BLAMED_WORK_BYTES // 10**6} MB of such work, "
         "the report names the growing value.\n"
         f"* A single value of more than {data_growth.VALUE_BYTES_MAX // 10**6} MB ends the check at once."
