@@ -23,7 +23,7 @@ from kvlab.cli.terminal.output import no_piece, not_written, say, show_lines
 from kvlab.course import verdict_json, workspace
 from kvlab.course.catalog import find_exercise
 from kvlab.course.exercise_interface import Exercise
-from kvlab.course.mydb.milestone_text import shows_task
+from kvlab.course.mydb.milestone_text import pitfall_sentence, shows_task, skipped_pitfall
 from kvlab.course.pieces.piece import Piece
 from kvlab.course.progress import checkpoints, current_exercise
 from kvlab.course.released_files import checks_named
@@ -157,6 +157,9 @@ def check_command(
     else:
         show_lines(lines_of(verdict))
         say(f"\n{path.name} has changed during this check, so this result is old. Check it again.")
+    if progress and not as_json and (number := skipped_pitfall(verdict)):
+        ask = f"kvlab predict {of.key} --mine --milestone {number}"
+        click.echo(with_command(f"{pitfall_sentence(number)} For a question about it:", ask))
     for sentence in of_the_starter:
         say(sentence, err=as_json)
     with _saving(unsaved):

@@ -53,7 +53,12 @@ def _is_yours(file: Path) -> bool:
     "--mine", "about_mine", is_flag=True, help="Ask three questions about your own file of mydb-1 to mydb-9."
 )
 @click.option("--seed", type=click.IntRange(min=1), help="With --mine: get other questions.  [default: 1]")
-def predict_command(chapter: str, answers: str | None, about_mine: bool, seed: int | None) -> None:
+@click.option(
+    "--milestone", type=int, metavar="NUMBER", help="With --mine: ask one question about this milestone."
+)
+def predict_command(
+    chapter: str, answers: str | None, about_mine: bool, seed: int | None, milestone: int | None
+) -> None:
     """Answer five questions about what the cluster of CHAPTER will do, then see what it does.
 
     kvlab gets the correct answers by running the cluster.
@@ -64,9 +69,10 @@ def predict_command(chapter: str, answers: str | None, about_mine: bool, seed: i
     Exit code: 0 if all your answers are correct.
     """
     if about_mine:
-        sys.exit(0 if _predict_mine(chapter, answers, seed or 1) else 1)
-    if seed is not None:
-        raise click.UsageError("--seed is for the questions about your own file. Add --mine")
+        sys.exit(0 if _predict_mine(chapter, answers, seed or 1, milestone) else 1)
+    if seed is not None or milestone is not None:
+        flag = "--milestone" if seed is None else "--seed"
+        raise click.UsageError(f"{flag} is for the questions about your own file. Add --mine")
     if (named := find_exercise(current_exercise.resolved(chapter))).has_file_questions:
         raise UserError(
             f"for questions about your file, add --mine. For those of the chapter, type "
@@ -116,15 +122,18 @@ def predict_command(chapter: str, answers: str | None, about_mine: bool, seed: i
     sys.exit(0 if correct == len(found) else 1)
 
 
-def _predict_mine(typed: str, answers: str | None, seed: int) -> bool:
-    from kvlab.cli.predict_mine import predict_mine  # other commands don't wait for its imports
+def _predict_mine(typed: str, answers: str | None, seed: int, milestone: int | None) -> bool:
+    from kvlab.cli.predict_mine import (  # other commands don't wait for its imports
+        predict_milestone,
+        predict_mine,
+    )
 
     of = find_exercise(current_exercise.resolved(typed))
     if of.build_chapter is not None:
         of = find_exercise(Stop(of.build_chapter, Step.BUILD).key_on(Track.MYDB))
     if not of.has_file_questions:
         raise UserError(f"--mine asks about your file of {MYDB[0]} to {MYDB[-1]}, and not of {of.label}")
-    words = _words(answers, FILE_QUESTIONS) if answers is not None else None
+    words = None if answers is None else _words(answers, FILE_QUESTIONS if milestone is None else 1)
 
     def choose(number: int, choices: Sequence[str]) -> int:
         if words is None:
@@ -132,6 +141,8 @@ def _predict_mine(typed: str, answers: str | None, seed: int) -> bool:
         click.echo(f"   : {words[number - 1]}")
         return _choice(choices, words[number - 1])
 
+    if milestone is not None:
+        return predict_milestone(of, your_workspace(), milestone, seed, choose)
     return predict_mine(of, your_workspace(), seed, choose)
 
 
@@ -159,7 +170,8 @@ def _choices(answers: str | None, asked: Sequence[Question]) -> list[int] | None
 def _words(answers: str, count: int) -> list[str]:
     words = answers.split(",")
     if len(words) != count:
-        raise UserError(f"expected {count} numbers with commas between them, not {answers!r}")
+        wanted = "one number" if count == 1 else f"{count} numbers with commas between them"
+        raise UserError(f"expected {wanted}, not {answers!r}")
     return words
 
 

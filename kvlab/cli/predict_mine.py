@@ -1,10 +1,11 @@
-"""`kvlab predict mydb-N --mine`: three questions about your own file."""
+"""`kvlab predict mydb-N --mine`: questions about your own file."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Generator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
+from functools import partial
 from pathlib import Path
 
 import click
@@ -16,6 +17,7 @@ from kvlab.course.mydb.mutation.fallback import usual_questions
 from kvlab.course.mydb.mutation.question import (
     COUNT,
     INTRO,
+    ONE_INTRO,
     SEARCHING,
     ChoiceQuestion,
     MutantQuestion,
@@ -27,7 +29,7 @@ from kvlab.course.runner.child_process import GraderProcess, check_piece, usable
 from kvlab.course.runner.job import Caching, CheckOptions
 from kvlab.course.runner.question_process import search_in_a_process
 from kvlab.course.workspace import Workspace
-from kvlab.errors import UserError
+from kvlab.errors import UserError, listed
 from kvlab.text.cells import without_controls
 from kvlab.text.textfile import read_text
 from kvlab.text.wrapping import wrapped
@@ -45,14 +47,43 @@ def predict_mine(of: Exercise, mine: Workspace, seed: int, choose: Choose) -> bo
     wanted = replace(wanted, failed=_failed_milestones(of, piece, wanted.earlier))
     with closing(_questions(of, text, wanted)) as questions:
         for number, question in enumerate(questions, start=1):
-            _show(number, question)
-            guess = question.choices[choose(number, question.choices)]
-            correct += guess == question.answer
-            color = "green" if guess == question.answer else "red"
-            click.echo(styled(wrapped(question.verdict(guess), "   "), fg=color))
-            _show_the_reason(question)
+            correct += _ask(f"Question {number} of {COUNT}", question, partial(choose, number))
     say(f"\n{correct} of {COUNT} right. For other questions, add `--seed {seed + 1}`.")
     return correct == COUNT
+
+
+def predict_milestone(exercise: Exercise, mine: Workspace, number: int, seed: int, choose: Choose) -> bool:
+    """Ask one question about the milestone with this number. Return whether the answer was right.
+
+    Raises UserError if there is no question.
+    """
+    numbers = [at for at, one in enumerate(exercise.milestones, start=1) if one.pitfall]
+    if number not in numbers:
+        raise UserError(f"in {exercise.key}, --milestone can be {listed(map(str, numbers), 'or')}")
+    piece, milestone = mine.piece(exercise), exercise.milestones[number - 1]
+    wanted = Wanted(seed=str(seed), earlier=earlier_text(mine, exercise), about=(milestone.name,), count=1)
+    wanted = replace(wanted, failed=_failed_milestones(exercise, piece, wanted.earlier))
+    if milestone.name in wanted.failed:
+        raise UserError(
+            f"{piece.name} doesn't pass milestone {number}. `kvlab check {exercise.key}` says why"
+        )
+    say(f"{ONE_INTRO}\n{SEARCHING}", err=True)
+    found = search_in_a_process(exercise, read_text(piece), wanted)
+    if not found.questions:
+        raise UserError(f"{found.none_about_milestone} {found.error}".rstrip(". "))
+    say(f"\n{found.setting} {found.servers}")
+    return _ask(f"A question about milestone {number}", found.questions[0], partial(choose, 1))
+
+
+def _ask(title: str, question: ChoiceQuestion, choose: Callable[[Sequence[str]], int]) -> bool:
+    """Show a question, and after the guess its answer and reason. Return whether the guess was right."""
+    _show(title, question)
+    guess = question.choices[choose(question.choices)]
+    click.echo(
+        styled(wrapped(question.verdict(guess), "   "), fg="green" if guess == question.answer else "red")
+    )
+    _show_the_reason(question)
+    return guess == question.answer
 
 
 def _failed_milestones(of: Exercise, piece: Path, earlier: str) -> tuple[str, ...]:
@@ -88,8 +119,8 @@ def _questions(of: Exercise, text: str, wanted: Wanted) -> Generator[ChoiceQuest
         yield from usual_questions(mydb_step(str(of.key)).chapter, found.missing)
 
 
-def _show(number: int, question: ChoiceQuestion) -> None:
-    click.echo("\n" + click.style(f"Question {number} of {COUNT}", bold=True))
+def _show(title: str, question: ChoiceQuestion) -> None:
+    click.echo("\n" + click.style(title, bold=True))
     if isinstance(question, MutantQuestion):
         for words, code in question.change:
             click.echo(f"   {words}\n       {styled(without_controls(code), fg='cyan')}")

@@ -27,7 +27,14 @@ from kvlab.course.catalog import find_exercise
 from kvlab.course.curriculum import PIECE_SECTION, TRACK, Step, Stop, Way, stop_of, stop_of_code
 from kvlab.course.design_exercise import LETTER
 from kvlab.course.exercise_interface import Exercise
-from kvlab.course.mydb.milestone_text import current_milestone, shows_task, task_lines, tasks_beside_report
+from kvlab.course.mydb.milestone_text import (
+    current_milestone,
+    pitfall_sentence,
+    shows_task,
+    skipped_pitfall,
+    task_lines,
+    tasks_beside_report,
+)
 from kvlab.course.mydb.tips import tips_for
 from kvlab.course.progress import current_exercise, starting_file
 from kvlab.course.runner.job import Caching
@@ -35,7 +42,7 @@ from kvlab.course.runner.watcher import LOOK_S, PieceWatcher
 from kvlab.course.verdict import CheckOutcome, CheckStatus, Verdict
 from kvlab.course.verdict_text import ROWS, Layout, Line, colored, rows_of_prints, verdict_lines
 from kvlab.course.workspace import Workspace
-from kvlab.errors import listed
+from kvlab.errors import UserError, listed
 from kvlab.explain.text.report import report_size
 from kvlab.lab.progress.reader_progress import Reader
 from kvlab.text.textfile import read_text
@@ -99,7 +106,8 @@ class Progress(msgspec.Struct, frozen=True):
     @property
     def unlisted_keys(self) -> list[str]:
         """Return the keys that work now, although the last line may have no room for them."""
-        return ["\n", "w", *(["m"] if self.chapter.milestones else [])]
+        keys = {"m": self.chapter.milestones, "?": skipped_pitfall(self.verdict)}
+        return ["\n", "w", *(key for key, works in keys.items() if works)]
 
     def _milestone_keys(self) -> dict[str, str]:
         milestone, first = current_milestone(self.verdict), self.verdict.first
@@ -179,6 +187,8 @@ class Progress(msgspec.Struct, frozen=True):
             tip = "Press h for a tip. " if "h" in self.keys else ""
             yield f"{tip}More keys come with the report. To quit, press q.", "dim"
             return
+        if number := skipped_pitfall(self.verdict):
+            yield f"{pitfall_sentence(number)} Press ? for a question about it.", "bold"
         if shows_task(self.verdict):
             yield self.keys_line
             return
@@ -342,11 +352,13 @@ def _watch(watcher: PieceWatcher) -> Stop | None:
 
 
 def _show_text(key: str, mine: Workspace, now: Progress) -> None:
-    """Show the milestone's example, an earlier milestone, a tip or our solution."""
+    """Show the milestone's example, an earlier milestone, a question, a tip or our solution."""
     of, milestone = now.chapter, current_milestone(now.verdict)
     if key == "e":
         for label, task in tasks_beside_report(now.verdict):
             show_lines([("", ""), *task_lines(task, label, width())])
+    elif key == "?":
+        _ask_about_pitfall(mine, now)
     elif key == "m":
         choose_milestone(mine, of)
     elif key == "h" and milestone:
@@ -355,6 +367,27 @@ def _show_text(key: str, mine: Workspace, now: Progress) -> None:
         show_fitting_hint(mine, of, key=key)
     else:
         solution_command.main([str(of.found_by)], standalone_mode=False)
+
+
+def _ask_about_pitfall(mine: Workspace, now: Progress) -> None:
+    """Ask the question about a skipped milestone. Another key than a choice goes back."""
+    from kvlab.cli.predict_mine import predict_milestone  # a check doesn't wait for its imports
+
+    def choose(_: int, choices: Sequence[str]) -> int:
+        keyboard.forget_keys()
+        click.echo("   Press the number of your guess. Any other key goes back.")
+        while not (key := keyboard.pressed(LOOK_S)):
+            pass
+        if key not in map(str, range(1, len(choices) + 1)):
+            raise click.Abort
+        return int(key) - 1
+
+    click.echo()
+    try:
+        with contextlib.suppress(click.Abort):
+            predict_milestone(now.chapter, mine, skipped_pitfall(now.verdict), 1, choose)
+    except UserError as error:
+        say(f"No question: {error}.")
 
 
 class _WhileChecking(contextlib.ExitStack):

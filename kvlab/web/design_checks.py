@@ -70,6 +70,8 @@ class Request(msgspec.Struct, frozen=True, rename="camel"):
     seed: int = 1
     is_first: bool = False
     """For `questions`: the first one is enough for now."""
+    about: tuple[str, ...] = ()
+    """For `questions`: ask only about these milestones."""
     seconds: float = 0.0
     """How long the reader has waited for the verdict."""
     columns: int = COLUMNS
@@ -177,14 +179,13 @@ class DesignChecks:
         return {"run": check_views.view_of_pass(check, self._saved(request.design))}
 
     def questions(self, request: Request) -> dict[str, Any]:
-        """Return the questions about a text that has passed."""
+        """Return the questions about a text that has passed, at least the milestones in `about`."""
         from kvlab.web.question_view import questions_view  # a check doesn't wait for its imports
 
         design = request.design
         self._begun.clear()
-        wanted = Wanted(
-            seed=str(request.seed), earlier=design.earlier, count=1 if request.is_first else COUNT
-        )
+        count = 1 if request.is_first else COUNT
+        wanted = Wanted(seed=str(request.seed), earlier=design.earlier, about=request.about, count=count)
         return questions_view(mydb_step(design.chapter), design.text, wanted)
 
     def _saved(self, design: Design) -> Path:

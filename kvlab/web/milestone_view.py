@@ -65,7 +65,10 @@ def _skipped_view(verdict: Verdict) -> dict[str, Any] | None:
     if not (skipped := milestone_text.skipped_milestones(verdict)):
         return None
     rules = [{"number": number, "rule": milestone.rule} for number, milestone in skipped.items()]
-    return {"heading": milestone_text.skipped_heading(len(skipped)), "rules": rules}
+    view: dict[str, Any] = {"heading": milestone_text.skipped_heading(len(skipped)), "rules": rules}
+    if number := milestone_text.skipped_pitfall(verdict):
+        view["pitfall"] = {"name": skipped[number].name, "sentence": milestone_text.pitfall_sentence(number)}
+    return view
 
 
 def _name_of(milestone: Milestone | None) -> str:

@@ -5,7 +5,14 @@ from __future__ import annotations
 from typing import Any
 
 from kvlab.course.mydb.mutation.fallback import usual_questions
-from kvlab.course.mydb.mutation.question import COUNT, INTRO, ChoiceQuestion, MutantQuestion, Wanted
+from kvlab.course.mydb.mutation.question import (
+    COUNT,
+    INTRO,
+    ONE_INTRO,
+    ChoiceQuestion,
+    MutantQuestion,
+    Wanted,
+)
 from kvlab.course.mydb.mutation.search import questions_about
 from kvlab.course.mydb.step import MydbStep
 
@@ -16,7 +23,9 @@ def questions_view(task: MydbStep, text: str, wanted: Wanted) -> dict[str, Any]:
     usual = usual_questions(task.chapter, found.missing) if wanted.count == COUNT else []
     questions = [_view(one, text, found.servers) for one in (*found.questions, *usual)]
     words = {"intro": INTRO, "setting": found.setting, "shortage": found.shortage}
-    return {"questions": questions, "count": COUNT} | words
+    if wanted.about:
+        words |= {"intro": ONE_INTRO, "shortage": found.none_about_milestone}
+    return {"questions": questions, "count": 1 if wanted.about else COUNT} | words
 
 
 def _view(question: ChoiceQuestion, text: str, servers: str) -> dict[str, Any]:

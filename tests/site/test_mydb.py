@@ -19,7 +19,7 @@ from tests.site.exercise_page import (
     write,
     written,
 )
-from tests.web.forgetful import FORGETFUL
+from tests.web.forgetful import FORGETFUL, FORGETS_THE_ORDER
 
 
 def open_step(page, number):
@@ -191,3 +191,17 @@ def test_pass_offers_questions_whose_runs_leave_the_editor_alone(page):
     assert written(page) == solution_text(1)
     button(page, "Check").click()
     expect(questions).to_be_hidden()
+
+
+def test_skipped_pitfall_offers_one_question_above_the_next_task(page):
+    open_step(page, 1)
+    write(page, FORGETS_THE_ORDER)
+    button(page, "Check").click(timeout=PATIENCE_MS)
+    expect(page.locator(".kv-skipped")).to_contain_text(
+        "Milestone 6 is easy to get wrong.", timeout=PATIENCE_MS
+    )
+    button(page, "A question about it").click()
+    button(page, "an error").click(timeout=PATIENCE_MS)
+    expect(page.locator(".kv-guessed")).to_contain_text("You said: an error. But it's")
+    expect(page.locator(".kv-guess-row button")).to_have_text(["Watch the run"])
+    expect(page.locator(".kv-room")).to_contain_text("Milestone 9 of 9")

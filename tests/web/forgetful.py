@@ -1,4 +1,6 @@
-"""A first try at mydb-1, which loses its carts in a restart."""
+"""Tries at mydb-1 that forget something in a restart."""
+
+from kvlab.course.mydb.solutions import solution_text
 
 FORGETFUL = """import kvlab
 
@@ -12,3 +14,13 @@ class Mine(kvlab.Node):
     async def get(self, key):
         return self.carts.get(key)
 """
+
+FORGETS_THE_ORDER = (
+    solution_text(1)
+    .replace('self.disk.setdefault("order", [])', "self.order")
+    .replace(
+        "    async def put",
+        "    def __init__(self):\n        self.order = list(self.store)\n\n    async def put",
+    )
+)
+"""It passes all milestones of chapter 1 but the last."""

@@ -1,4 +1,4 @@
-// Three questions about the reader's own file. Python finds them and has all their words (kvlab/web/design_checks.py).
+// Questions about the reader's own file. Python finds them and has all their words (kvlab/web/design_checks.py).
 import { element } from "../game/elements.js";
 import { button } from "./button.js";
 import { Debugger, sentence } from "./debugger/debugger.js";
@@ -11,13 +11,13 @@ export class FileQuestions {
 
   /**
    * The `checker` works on this `design`, until the `signal` ends that. `again` begins with other questions, and
-   * `showLine` brings a line of the editor into view.
+   * `showLine` brings a line of the editor into view. With milestones to ask `about`, there is only one question.
    */
-  constructor({ checker, design, file, seed, signal, again, showLine }) {
+  constructor({ checker, design, file, about, seed, signal, again, showLine }) {
     Object.assign(this, { checker, file, signal, again, showLine });
-    const search = (isFirst) => checker.finish("questions", { design, seed, isFirst }, { signal });
+    const search = (isFirst) => checker.finish("questions", { design, about, seed, isFirst }, { signal });
     this.first = search(true);
-    this.all = this.first.then(() => search(false)); // while the reader thinks about the first
+    this.all = about.length ? this.first : this.first.then(() => search(false)); // while the reader thinks about the first
     this.all.catch(() => {}); // `show` says why, if the reader gets that far
   }
 
@@ -31,7 +31,8 @@ export class FileQuestions {
     try {
       const early = await this.first;
       const found = early.questions[number] ? early : await this.all;
-      this.ask(found, number);
+      if (found.questions[number]) this.ask(found, number);
+      else this.fill("No question", element("p", "", found.shortage));
     } catch (error) {
       if (!this.signal.aborted) this.fill("No question", element("p", "", error.message));
     }
@@ -65,7 +66,7 @@ export class FileQuestions {
       sentence("p", "", found.setting),
     );
     this.fill(
-      `Question ${number + 1} of ${found.count}`,
+      found.count > 1 ? `Question ${number + 1} of ${found.count}` : "A question about your file",
       number === 0 || !question.scenario
         ? element("p", "kv-so-far", question.scenario ? found.intro : found.shortage)
         : "",
@@ -86,7 +87,7 @@ export class FileQuestions {
     const ways = element("div", "kv-guess-row");
     if (question.scenario) ways.append(button("kv-reset", "Watch the run", () => this.watch(question, room)));
     if (number + 1 < count) ways.append(button("kv-reset", "Next question", () => this.show(number + 1)));
-    else
+    else if (count > 1)
       ways.append(
         button("kv-reset", "Three more", this.again),
         `${this.guesses.filter(Boolean).length} of ${count} right.`,

@@ -186,7 +186,7 @@ export class MydbExercise extends DesignExercise {
     super.showVerdict({ ...verdict, run: null, line: 0, lines: [] }, text);
     this.say(this.$(".kv-verdict").textContent, "next");
     const card = drawNext(this.about.milestones[reached], verdict.milestone);
-    card.prepend(solved ? drawSolved(solved) : "", skipped ? drawSkipped(skipped) : "");
+    card.prepend(solved ? drawSolved(solved) : "", skipped ? this.skippedWithQuestion(skipped, text) : "");
     const showWhy = () => {
       card.remove();
       this.live?.close();
@@ -390,7 +390,7 @@ export class MydbExercise extends DesignExercise {
     super.sayChanged();
     this.$(".kv-room .kv-to-run")?.remove();
     this.untilAsked?.abort();
-    this.$(".kv-about-mine")?.remove(); // its line numbers are those of that text
+    for (const one of this.querySelectorAll(".kv-about-mine")) one.remove(); // they have that text's line numbers
     if (this.dayShown) this.closeRun();
     this.dayShown = null;
   }
@@ -420,37 +420,51 @@ export class MydbExercise extends DesignExercise {
     super.showVerdict(verdict, text);
     if (!verdict.passed) return;
     this.showAfterword();
-    if (verdict.milestone.skipped) this.$(".kv-after").append(drawSkipped(verdict.milestone.skipped));
+    const { skipped } = verdict.milestone;
+    if (skipped) this.$(".kv-after").append(this.skippedWithQuestion(skipped, text));
     const optional = this.about.milestones[verdict.milestone.reached];
     if (optional) this.$(".kv-after").append(drawNext(optional, verdict.milestone));
     else this.tips.button.disabled = true;
-    if (MYDB.includes(this.chapter)) this.$(".kv-after").append(this.questionsButton(text));
+    if (MYDB.includes(this.chapter))
+      this.$(".kv-after").append(this.questionsButton("Three questions about my file", text));
     if (!verdict.survived) return;
     this.$(".kv-room").prepend(this.dayButton("Watch it survive the bad day", text, verdict));
   }
 
-  /** The questions are about this text, which has passed. Each time, they are other ones. */
-  questionsButton(text) {
+  /** Return the list of skipped milestones. If one is easy to get wrong, a button offers a question about it. */
+  skippedWithQuestion(skipped, text) {
+    const list = drawSkipped(skipped);
+    if (!skipped.pitfall) return list;
+    const offer = this.questionsButton("A question about it", text, [skipped.pitfall.name]);
+    offer.prepend(`${skipped.pitfall.sentence} `);
+    list.append(offer);
+    return list;
+  }
+
+  /** The questions are about this text, which has passed, or at least the milestones `about`. Each time, they differ. */
+  questionsButton(label, text, about = []) {
+    const place = element("div", "kv-about-mine");
     const ask = () => {
       if (this.checking) return;
-      this.makeRoomForRun();
-      this.untilAsked?.abort();
-      this.untilAsked = new AbortController();
+      if (place.closest(".kv-after")) this.makeRoomForRun();
+      if (this.untilAsked?.signal.aborted ?? true) this.untilAsked = new AbortController();
       this.questionSeed = (this.questionSeed ?? 0) + 1;
       const questions = new FileQuestions({
         checker: this.checker,
         design: { chapter: this.chapter, text, earlier: this.history.earlier },
         file: this.about.file,
+        about,
         seed: this.questionSeed,
         signal: this.untilAsked.signal,
         again: ask,
-        showLine: (line) => this.editor.scrollToLine(line - 1, true),
+        showLine: (line) => text === this.editor.getValue() && this.editor.scrollToLine(line - 1, true),
       });
-      this.$(".kv-about-mine").replaceChildren(questions.element);
+      place.replaceChildren(questions.element);
       questions.show(0);
       questions.element.firstChild.focus();
     };
-    return element("div", "kv-about-mine", button("kv-reset", "Three questions about my file", ask));
+    place.append(button("kv-reset", label, ask));
+    return place;
   }
 
   passed() {

@@ -50,7 +50,9 @@ def skipped_milestones(verdict: Verdict) -> dict[int, Milestone]:
 
 
 def skipped_pitfall(verdict: Verdict) -> int:
-    """Return the number of the last skipped milestone that is easy to get wrong, or 0."""
+    """Return the number of the last skipped milestone that is easy to get wrong. 0: none, or not now."""
+    if not (verdict.passed or shows_task(verdict)):  # a report needs the screen
+        return 0
     return max((number for number, one in skipped_milestones(verdict).items() if one.pitfall), default=0)
 
 

@@ -124,7 +124,7 @@ def test_seed_alone_decides_and_a_smaller_count_gives_the_first_questions():
 
 @pytest.mark.long
 def test_only_passed_milestones_and_lines_that_are_new_for_this_reader_are_asked_about():
-    found = about(1, failed=("evicts_the_oldest_write", "counts_a_read_as_a_use"))
+    found = about(1, failed=("evicts_the_oldest_write", "counts_a_read_as_a_use", "remembers_the_order"))
     assert [len(one.story) for one in found.questions] == [4]
     assert "only 1 good question about your file. The others are about the chapter." in found.shortage
     assert about(1, earlier=solution_text(1)) == FileQuestions()

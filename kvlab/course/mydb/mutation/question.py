@@ -14,6 +14,10 @@ INTRO = (
     "kvlab changes one line in a copy of your file, and you guess what happens. Some changes make no "
     "difference. Your file stays as it is."
 )
+ONE_INTRO = (
+    "kvlab changes one line in a copy of your file, and you guess what happens. Your file stays as it is."
+)
+"""For a question about one milestone, whose change always makes a difference."""
 SEARCHING = "kvlab is trying changes on a copy of your file ..."
 
 
@@ -96,6 +100,14 @@ class FileQuestions(msgspec.Struct, frozen=True):
     @property
     def missing(self) -> int:
         return COUNT - len(self.questions)
+
+    @property
+    def none_about_milestone(self) -> str:
+        """Say that a search about one milestone has found nothing."""
+        because = f", because {self.problem}" if self.problem else ""
+        return (
+            f"kvlab has found no change of one line that makes a good question about this milestone{because}."
+        )
 
     @property
     def shortage(self) -> str:

@@ -12,7 +12,7 @@ from __future__ import annotations
 
 import tempfile
 from collections.abc import Iterator, Sequence
-from itertools import chain, islice, product
+from itertools import chain, islice, product, takewhile
 from pathlib import Path
 from random import Random
 from typing import NamedTuple, TypeVar
@@ -50,10 +50,22 @@ class _Chosen(NamedTuple):
 
 def questions_about(task: MydbStep, text: str, wanted: Wanted) -> FileQuestions:
     """The text must be one that the checks could run."""
-    new = new_lines(text, wanted.earlier) & new_lines(text, task.starter_text)
     own = [one for one in SITUATIONS if one.chapter == task.number and one.milestone not in wanted.failed]
-    own = [one for one in own if one.milestone in wanted.about or not wanted.about]
     basic = [one for one in reversed(SITUATIONS) if one.chapter < task.number and one.is_basic]
+    if not wanted.about:
+        return _questions(task, text, wanted, own, basic)
+    # A change that earlier milestones don't notice shows best what this one is for.
+    earlier = [*takewhile(lambda one: one.milestone not in wanted.about, own)]
+    own = [one for one in own if one.milestone in wanted.about]
+    found = _questions(task, text, wanted, own, [*earlier, *basic])
+    return found if found.questions else _questions(task, text, wanted, own, basic)
+
+
+def _questions(
+    task: MydbStep, text: str, wanted: Wanted, own: Sequence[Situation], basic: Sequence[Situation]
+) -> FileQuestions:
+    """Search for questions in the `own` situations, about changes that keep each `basic` one's answer."""
+    new = new_lines(text, wanted.earlier) & new_lines(text, task.starter_text)
     with tempfile.TemporaryDirectory(prefix="kvlab-mutants-") as folder:
         runs = Runs(task, text, Path(folder).resolve())
         if task.number > LAST_ABOUT_THE_RING:

@@ -73,6 +73,15 @@ def a_read_in_between(s: Story) -> Ending:
     return s.ask_read(s.a, CART)
 
 
+@situation(1, "remembers_the_order", "milk")
+def a_read_before_a_restart(s: Story) -> Ending:
+    _save(s, CART, "cart:1", "cart:2")
+    s.read(s.a, cart=CART)
+    s.restart(s.a)
+    _save(s, "cart:3")
+    return s.ask_read(s.a, CART)
+
+
 # -- 2: copies -----------------------------------------------------------------------------------
 
 
@@ -161,6 +170,13 @@ def a_read_after_two_deaths(s: Story) -> Ending:
     return s.ask_read(s.y)
 
 
+@situation(4, "invents_no_answer", ERROR)
+def a_read_after_three_deaths(s: Story) -> Ending:
+    s.write("milk", s.x)
+    s.kill(s.a, s.b, s.c)
+    return s.ask_read(s.y)
+
+
 # -- 5: quorums ----------------------------------------------------------------------------------
 
 
@@ -208,6 +224,15 @@ def an_old_answer_last(s: Story) -> Ending:
 def a_late_message(s: Story) -> Ending:
     s.write_late(s.a, "milk", via=s.b)
     s.write("bread", s.c)
+    s.deliver()
+    return s.ask_stored(s.a)
+
+
+@situation(5, "ignores_it_after_a_restart", "bread")
+def a_late_message_after_a_restart(s: Story) -> Ending:
+    s.write_late(s.a, "milk", via=s.b)
+    s.write("bread", s.c)
+    s.restart(s.a)
     s.deliver()
     return s.ask_stored(s.a)
 

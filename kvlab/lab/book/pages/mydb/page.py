@@ -131,9 +131,15 @@ class MydbPage(ProjectPage):
         verdict = None if self._is_outdated() else self._verdict
         milestone = (verdict and milestone_text.current_milestone(verdict)) or self._task.milestones[0]
         number = self._task.milestones.index(milestone) + 1
-        if verdict and (skipped := [*milestone_blocks.skipped_list(verdict)]):
+        if verdict and (skipped := [*self._skipped(verdict)]):
             yield Group(skipped, tight=True)
         yield from self._task_of(milestone, f"Milestone {number} of {len(self._task.required_milestones)}")
+
+    def _skipped(self, verdict: Verdict) -> Iterator[Block]:
+        yield from milestone_blocks.skipped_list(verdict)
+        if number := milestone_text.skipped_pitfall(verdict):
+            ask, aside = CallPage(self._ask, (number,)), milestone_text.pitfall_sentence(number)
+            yield Button("A question about my file", ask, aside, optional=True)
 
     def _task_of(self, milestone: Milestone, label: str) -> Iterator[Block]:
         return milestone_blocks.task(milestone, label, self._task.path.parent)
@@ -152,7 +158,7 @@ class MydbPage(ProjectPage):
         else:
             if solved := milestone_text.last_solved(verdict):
                 rows.append(said(f"✓ {solved.rule}", "green"))
-            rows += milestone_blocks.skipped_list(verdict)
+            rows += self._skipped(verdict)
         return Group(rows, tight=True)
 
     def _report(self, verdict: Verdict, check: Check) -> Iterator[Block]:
@@ -214,7 +220,7 @@ class MydbPage(ProjectPage):
             yield verbatim(milestone_text.optional_lines(self._verdict, self._context.columns))
         yield said(self._done_sentence(), "bold")
         yield Group([*self._ways_on(), *self._questions_button()], tight=True)
-        if self._verdict is not None and (skipped := [*milestone_blocks.skipped_list(self._verdict)]):
+        if self._verdict is not None and (skipped := [*self._skipped(self._verdict)]):
             yield Group(skipped, tight=True)
         yield navigation_buttons.other_ways(
             Button(
@@ -277,11 +283,13 @@ class MydbPage(ProjectPage):
         else:
             super()._watch_failure()
 
-    def _ask(self) -> None:
-        """Each visit has other questions."""
+    def _ask(self, number: int = 0) -> None:
+        """Open three questions, or one about the milestone with this number. Each visit has other ones."""
         if self._checking or self._is_outdated():
             raise UserError("Your file is being checked. Try again in a moment")
         wanted = Wanted(seed=str(next(self._seeds)), earlier=starting_file.earlier_text(self._mine, self._of))
+        if number:
+            wanted = replace(wanted, about=(self._task.milestones[number - 1].name,), count=1)
         text = text_in(self._watcher.piece)
         self._context.push(QuestionsPage(self._context, self._exercise, text, wanted, self._play_mutant))
 

@@ -1,4 +1,4 @@
-"""Three questions about your own file. You guess, and then watch the changed file in the debugger."""
+"""Questions about your own file. You guess, and then watch the changed file in the debugger."""
 
 from __future__ import annotations
 
@@ -13,6 +13,7 @@ from kvlab.course.mydb.mutation.listing import numbered
 from kvlab.course.mydb.mutation.question import (
     COUNT,
     INTRO,
+    ONE_INTRO,
     SEARCHING,
     ChoiceQuestion,
     FileQuestions,
@@ -46,11 +47,11 @@ class QuestionsPage(BookPage):
         self._found = FileQuestions()
         self._questions: list[ChoiceQuestion] = []
         self._guesses: list[str] = []
-        self._shown = 0
+        self._shown, self._count, self._has_ended = 0, wanted.count, False
         self._search = context.app.begin(self._find(wanted))
 
     async def _find(self, wanted: Wanted) -> None:
-        for count in (1, COUNT):
+        for count in sorted({1, wanted.count}):
             process = GraderProcess()
             try:
                 found = await asyncio.to_thread(
@@ -63,6 +64,7 @@ class QuestionsPage(BookPage):
             self._questions = [*self._found.questions]
             if count == COUNT:
                 self._questions += usual_questions(self._context.chapter.number, self._found.missing)
+            self._has_ended = count == wanted.count
             if self._context.page is self:
                 self._context.redraw()
 
@@ -70,10 +72,17 @@ class QuestionsPage(BookPage):
         self._search.cancel()
 
     def blocks(self) -> Iterator[Block]:
-        yield Heading(f"Your own file: question {self._shown + 1} of {COUNT}")
+        is_single = self._count == 1
+        yield Heading(
+            f"Your own file: {'a question' if is_single else f'question {self._shown + 1} of {COUNT}'}"
+        )
+        if self._has_ended and not self._questions:
+            yield said(self._found.none_about_milestone)
+            yield Button("Back to my code", CallPage(self._context.pop))
+            return
         if self._shown >= len(self._questions):
             wait = CallPage(self._context.changed, label="wait")  # or a second Enter would close the page
-            yield from (said(INTRO), Button(SEARCHING, wait))
+            yield from (said(ONE_INTRO if is_single else INTRO), Button(SEARCHING, wait))
             return
         question = self._questions[self._shown]
         if isinstance(question, MutantQuestion):
@@ -106,14 +115,14 @@ class QuestionsPage(BookPage):
             buttons.append(
                 Button("Watch the run", self._watch_link, "In the debugger, with the changed line.")
             )
-        if self._shown + 1 < COUNT:
+        if self._shown + 1 < self._count:
             buttons.append(Button("Next question", CallPage(self._next)))
         else:
             right = sum(
                 one == asked.answer for one, asked in zip(self._guesses, self._questions, strict=True)
             )
             buttons.append(
-                Button("Back to my code", CallPage(self._context.pop), f"{right} of {COUNT} right.")
+                Button("Back to my code", CallPage(self._context.pop), f"{right} of {self._count} right.")
             )
         yield Group(buttons, tight=True)
 
