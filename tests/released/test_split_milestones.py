@@ -55,6 +55,16 @@ def test_student_goes_on_in_the_same_half_of_their_milestone_with_their_two_tips
 
 
 @pytest.mark.processes
+def test_student_whose_earlier_milestone_is_broken_keeps_the_code_that_got_furthest(monkeypatch):
+    monkeypatch.chdir("broken_again")
+    then = json.loads(CHECKPOINT.read_bytes())
+    assert kvlab("check mydb-6").exit_code == 1
+    now = json.loads(CHECKPOINT.read_bytes())
+    assert set(then["passed"]) <= set(now["passed"])
+    assert now["text"] == then["text"]
+
+
+@pytest.mark.processes
 def test_class_keeps_its_grades_and_its_printed_sheets(monkeypatch):
     monkeypatch.chdir("class")
     table = (REPORTS / "table.csv").read_bytes()
