@@ -190,7 +190,13 @@ def test_message_that_nests_is_named_at_the_line_that_sends_it(tmp_path):
 
 
 @pytest.mark.long
-def test_check_that_fails_first_blames_the_value_that_runs_away(tmp_path, monkeypatch):
+@pytest.mark.parametrize("lacks_memory", [False, True])
+def test_check_that_fails_first_blames_the_value_that_runs_away(lacks_memory, tmp_path, monkeypatch):
+    def without_memory(*_):
+        raise MemoryError
+
+    if lacks_memory:
+        monkeypatch.setattr("kvlab.course.engine.harness.crashed", without_memory)
     monkeypatch.setattr(data_growth, "BLAMED_WORK_BYTES", 1)
     grows = (
         "self.seen = self.seen + self.seen\n        assert len(self.seen) < 50_000\n        self.disk[key] = "

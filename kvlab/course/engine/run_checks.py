@@ -166,7 +166,9 @@ class PartRunner:
             if failure.outcome in (CheckOutcome.FAILED, CheckOutcome.RAISED):
                 METER.blame_a_runaway()
         except MemoryError:
-            raise
+            METER.blame_a_runaway()
+            if METER.error is None:
+                raise
         except Exception as error:
             story = f"the check {part.check or part.milestone} has a bug"
             failure = CheckFailed(v.Unchecked(reason=described(error)), story)
