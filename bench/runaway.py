@@ -49,9 +49,9 @@ def _pass_s(step: int) -> float:
 
 
 def _check(step: int, file: Path) -> tuple[Verdict, float]:
-    """Check a file in one process. Return its verdict, and the processor time of that process."""
+    """Check a file up to its first failure, as `kvlab check` does. Return the verdict and its CPU time."""
     before_s = _children_s()
-    verdict = check_piece(mydb(step), file, CheckOptions(caching=Caching.OFF, cores=1))
+    verdict = check_piece(mydb(step), file, CheckOptions(run_all=False, caching=Caching.OFF))
     return verdict, _children_s() - before_s
 
 
