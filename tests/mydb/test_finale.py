@@ -91,7 +91,7 @@ def test_terminal_and_site_draw_the_same_card_from_the_runs_with_faults(runs):
     assert {*mydb(9).promises} <= {*bad.plan.checks}
     shown = texts(svg := Path("card.svg").read_text(encoding="utf-8"))
     written = [line for line in text.splitlines() if line]
-    assert {"1", "bad day.", f"{len(written)} lines", "1 not in the book"} <= shown
+    assert {"1", "bad day.", f"{len(written)} lines", "1 differs from ours"} <= shown
     assert {one for one in shown if one.startswith("server")} == {f"server n{n}" for n in range(1, 6)}
     counts = [int(one.split()[0]) for one in shown if re.match(r"\d+ (server|network|clock)", one)]
     assert sorted(counts) == sorted(bad.struck.values())

@@ -73,7 +73,7 @@ def design_card(
     known = {line.strip() for line in ours.splitlines()}
     lines = [line.strip() for line in text.splitlines() if line.strip()]
     own = len([line for line in lines if line not in known])
-    whose = f"{own:,} not in the book" if own else "all from the book"
+    whose = f"{own:,} differ from ours" if own > 1 else "1 differs from ours" if own else "all like ours"
     servers = {f"server n{number}": "mine" for number in range(1, nodes + 1)}
     return Card(
         survived.days, survived.struck, servers, command, (f"{len(lines):,} lines", whose), passed_groups
