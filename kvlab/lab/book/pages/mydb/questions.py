@@ -107,9 +107,9 @@ class QuestionsPage(BookPage):
 
     def _verdict(self, asked: Block, question: ChoiceQuestion) -> Iterator[Block]:
         guess = self._guesses[self._shown]
-        account = without_controls(" ".join(question.account)).replace("`", "")
+        steps = [without_controls(step).replace("`", "") for step in question.account]
         verdict = said(question.verdict(guess), "green" if guess == question.answer else "red")
-        yield Group([asked, verdict, said(account)], tight=True)
+        yield Group([asked, verdict, *(Group([said(step)], "* ", "  ") for step in steps)], tight=True)
         buttons: list[Block] = []
         if isinstance(question, MutantQuestion):
             buttons.append(
