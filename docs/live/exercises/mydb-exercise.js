@@ -11,25 +11,25 @@ import { handedOver } from "./debugger/handover.js";
 import { DesignExercise } from "./design-exercise.js";
 import { goFurther } from "./exercise.js";
 import { button } from "./button.js";
-import { FileQuestions } from "./file-questions.js";
 import {
   ChangedLines,
   drawBoth,
   drawChanges,
   drawMilestone,
   drawNext,
-  drawSkipped,
   drawSoFar,
   drawSolved,
   ReachedMilestones,
 } from "./milestones.js";
 import { linksToParts } from "./piece-exercise.js";
+import { QuestionOffers } from "./question-offers.js";
 
 const firstCheckpoint = (text) => JSON.stringify({ passed: [], text });
 const sentence = (text) => Object.assign(element("p"), { innerHTML: marked(text) });
 
 export class MydbExercise extends DesignExercise {
   words = { day: "chapter's bad day", back: "Back to the lesson" };
+  questions = new QuestionOffers(this);
 
   get labAddress() {
     return `try/?mydb=${this.number}`;
@@ -186,7 +186,7 @@ export class MydbExercise extends DesignExercise {
     super.showVerdict({ ...verdict, run: null, line: 0, lines: [] }, text);
     this.say(this.$(".kv-verdict").textContent, "next");
     const card = drawNext(this.about.milestones[reached], verdict.milestone);
-    card.prepend(solved ? drawSolved(solved) : "", skipped ? this.skippedWithQuestion(skipped, text) : "");
+    card.prepend(solved ? drawSolved(solved) : "", skipped ? this.questions.withSkipped(skipped, text) : "");
     const showWhy = () => {
       card.remove();
       this.live?.close();
@@ -341,7 +341,7 @@ export class MydbExercise extends DesignExercise {
     super.clearResults();
     this.dayShown = null;
     this.changedLines.show([]);
-    this.untilAsked?.abort();
+    this.questions.withdraw();
     for (const part of [".kv-bad-day", ".kv-measured", ".kv-now-checking", ".kv-changes"])
       this.$(part).replaceChildren();
   }
@@ -389,8 +389,7 @@ export class MydbExercise extends DesignExercise {
   sayChanged() {
     super.sayChanged();
     this.$(".kv-room .kv-to-run")?.remove();
-    this.untilAsked?.abort();
-    for (const one of this.querySelectorAll(".kv-about-mine")) one.remove(); // they have that text's line numbers
+    this.questions.withdraw(); // they have the line numbers of that text
     if (this.dayShown) this.closeRun();
     this.dayShown = null;
   }
@@ -421,50 +420,14 @@ export class MydbExercise extends DesignExercise {
     if (!verdict.passed) return;
     this.showAfterword();
     const { skipped } = verdict.milestone;
-    if (skipped) this.$(".kv-after").append(this.skippedWithQuestion(skipped, text));
+    if (skipped) this.$(".kv-after").append(this.questions.withSkipped(skipped, text));
     const optional = this.about.milestones[verdict.milestone.reached];
     if (optional) this.$(".kv-after").append(drawNext(optional, verdict.milestone));
     else this.tips.button.disabled = true;
     if (MYDB.includes(this.chapter))
-      this.$(".kv-after").append(this.questionsButton("Three questions about my file", text));
+      this.$(".kv-after").append(this.questions.offer("Three questions about my file", text));
     if (!verdict.survived) return;
     this.$(".kv-room").prepend(this.dayButton("Watch it survive the bad day", text, verdict));
-  }
-
-  /** Return the list of skipped milestones. If one is easy to get wrong, a button offers a question about it. */
-  skippedWithQuestion(skipped, text) {
-    const list = drawSkipped(skipped);
-    if (!skipped.pitfall) return list;
-    const offer = this.questionsButton("A question about it", text, [skipped.pitfall.name]);
-    offer.prepend(`${skipped.pitfall.sentence} `);
-    list.append(offer);
-    return list;
-  }
-
-  /** The questions are about this text, which has passed, or at least the milestones `about`. Each time, they differ. */
-  questionsButton(label, text, about = []) {
-    const place = element("div", "kv-about-mine");
-    const ask = () => {
-      if (this.checking) return;
-      if (place.closest(".kv-after")) this.makeRoomForRun();
-      if (this.untilAsked?.signal.aborted ?? true) this.untilAsked = new AbortController();
-      this.questionSeed = (this.questionSeed ?? 0) + 1;
-      const questions = new FileQuestions({
-        checker: this.checker,
-        design: { chapter: this.chapter, text, earlier: this.history.earlier },
-        file: this.about.file,
-        about,
-        seed: this.questionSeed,
-        signal: this.untilAsked.signal,
-        again: ask,
-        showLine: (line) => text === this.editor.getValue() && this.editor.scrollToLine(line - 1, true),
-      });
-      place.replaceChildren(questions.element);
-      questions.show(0);
-      questions.element.firstChild.focus();
-    };
-    place.append(button("kv-reset", label, ask));
-    return place;
   }
 
   passed() {
