@@ -56,6 +56,8 @@ def _said(verdict: Verdict) -> str:
             return said
         return f"{said}. The optional one {'passes too' if verdict.progress.optional.passed else 'is left'}"
     position = milestone_text.position(verdict)
+    if praise := milestone_text.own_milestones_pass(verdict):
+        return f"{praise}, but {position}"
     if milestone_text.kept_milestone(verdict):
         return f"{position}. It has passed before. {milestone_text.kept_place(verdict)}"
     return f"{position}. It has passed before" if verdict.progress.has_regressed else position
@@ -65,7 +67,7 @@ def _skipped_view(verdict: Verdict) -> dict[str, Any] | None:
     if not (skipped := milestone_text.skipped_milestones(verdict)):
         return None
     rules = [{"number": number, "rule": milestone.rule} for number, milestone in skipped.items()]
-    view: dict[str, Any] = {"heading": milestone_text.skipped_heading(len(skipped)), "rules": rules}
+    view: dict[str, Any] = {"heading": milestone_text.skipped_heading(verdict), "rules": rules}
     if number := milestone_text.skipped_pitfall(verdict):
         view["pitfall"] = {"name": skipped[number].name, "sentence": milestone_text.pitfall_sentence(number)}
     return view

@@ -134,6 +134,20 @@ def test_last_milestone_with_a_demand_keeps_its_own_tips_when_it_fails_again(che
     assert tips_for(verdict, slip).milestone == of.milestones[-1]
 
 
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("failing", "words"), [(-3, "milestone"), (-2, "Milestones 1 to"), (-1, "Milestones 1 to")]
+)
+def test_page_says_that_the_chapters_own_milestones_pass(check, failing, words):
+    verdict = check(SLIP, Checkpoint())
+    results = [replace(one, outcome=CheckOutcome.PASSED) for one in verdict.progress.milestones]
+    results[failing] = replace(results[failing], outcome=CheckOutcome.FAILED)
+    verdict = replace(verdict, progress=replace(verdict.progress, milestones=tuple(results)))
+    said = milestone_view(verdict, SLIP)["said"]
+    assert said.startswith(words)
+    assert said.endswith(f"milestone {len(NAMES) + failing + 1} of {len(NAMES)} fails")
+
+
 def checkpoint_after(before, reached, text="x = 2", began_as="x = 0", of=OF):
     return next_checkpoint(before, of.milestones, reached, text, began_as)
 
@@ -204,7 +218,10 @@ def test_pass_lists_the_milestones_that_were_skipped_at_the_end(check):
     of = mydb(1)
     before = Checkpoint(tuple(one.name for one in of.milestones[:-2]), "x = 1")
     rows = screen(check(solution_text(1), before, of))
-    assert rows[2:4] == ["Your file already passes this milestone too:", f" 9  {of.milestones[-1].rule}"]
+    assert rows[2:4] == [
+        "On the way, your file has also passed this milestone:",
+        f" 9  {of.milestones[-1].rule}",
+    ]
 
 
 @pytest.mark.long

@@ -102,6 +102,7 @@ def test_reader_keeps_their_place_when_an_earlier_milestone_breaks(page):
     button(page, "Check").click()
     says(page, "Milestone 2 of 9 fails. It has passed before. You are still at milestone 4")
     traced(page)
+    expect(page.get_by_text("Your two tasks: milestones 2 and 4")).to_be_in_viewport()
     expect(page.locator(".kv-current h2")).to_contain_text(
         ["2 of 9 fails again", "4 of 9: you are still here"]
     )

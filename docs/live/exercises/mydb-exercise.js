@@ -164,17 +164,19 @@ export class MydbExercise extends DesignExercise {
     this.showTasks(milestone ? [drawMilestone(milestone)] : []);
   }
 
-  showTasks(cards) {
+  showTasks(cards, title = "Your task") {
     this.changeTask(() => {
       this.$(".kv-current").replaceChildren(...cards);
       this.$(".kv-whole-task").open = !cards.length;
+      this.$(".kv-brief > summary").textContent = title;
     });
   }
 
   followMilestone({ reached, place, checkpoint, changed }, text) {
     const { milestones, rules } = this.about;
     if (ownFile(this.number)) this.keep({ checkpoint });
-    if (place > reached) this.showTasks(drawBoth(milestones[reached], milestones[place]));
+    const title = milestones[place] && `Your two tasks: milestones ${reached + 1} and ${place + 1}`;
+    if (place > reached) this.showTasks(drawBoth(milestones[reached], milestones[place]), title);
     else this.showMilestone(milestones[reached]);
     const count = Math.min(place, rules.length); // not the optional one
     if (text === this.editor.getValue()) this.changedLines.show(changed, count);

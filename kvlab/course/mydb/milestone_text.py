@@ -61,9 +61,24 @@ def pitfall_sentence(number: int) -> str:
     return f"Milestone {number} is easy to get wrong."
 
 
-def skipped_heading(count: int) -> str:
-    """Return the words above a list of so many skipped milestones."""
-    return f"Your file already passes {'this milestone' if count == 1 else f'these {count} milestones'} too:"
+def skipped_heading(verdict: Verdict) -> str:
+    """Return the words above the list of skipped milestones."""
+    count = len(verdict.progress.skipped)
+    these = "this milestone" if count == 1 else f"these {count} milestones"
+    return (
+        f"On the way, your file has also passed {these}:"
+        if verdict.passed
+        else f"Your file already passes {these} too:"
+    )
+
+
+def own_milestones_pass(verdict: Verdict) -> str:
+    """Say that only the earlier chapters or the fuzzer fail, in a sentence without its period. Else ""."""
+    progress = verdict.progress
+    left = mydb_step(str(verdict.chapter)).required_milestones[progress.reached :]
+    if not left or any(one.example for one in left) or progress.has_regressed:
+        return ""
+    return f"Milestones 1 to {progress.reached} pass"
 
 
 def last_solved(verdict: Verdict) -> MilestoneResult | None:
@@ -203,7 +218,7 @@ def skipped_lines(verdict: Verdict, columns: int, rows: int | None = None) -> It
         return
     is_cut = rows is not None and len(skipped) > max(rows - 1, SKIPPED_MIN + 1)
     shown = [*skipped][: max(rows - 2, SKIPPED_MIN)] if rows is not None and is_cut else [*skipped]
-    yield from wrap_in_color(skipped_heading(len(skipped)), "", columns)
+    yield from wrap_in_color(skipped_heading(verdict), "", columns)
     for number in shown:
         yield from wrap_in_color(skipped[number].rule, "green", columns, f"{number:>2}  ")
     if is_cut:

@@ -44,7 +44,7 @@ def rule_list(verdict: Verdict) -> Block:
 def skipped_list(verdict: Verdict) -> Iterator[Block]:
     """Yield a heading and a row for each milestone that has just passed before it was the reader's task."""
     if skipped := milestone_text.skipped_milestones(verdict):
-        yield said(milestone_text.skipped_heading(len(skipped)))
+        yield said(milestone_text.skipped_heading(verdict))
     for number, milestone in skipped.items():
         yield Group([said(milestone.rule, "green")], f"{number:>2} ", "   ")
 
