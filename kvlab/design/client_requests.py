@@ -85,7 +85,7 @@ class Requests(ABC):
         if self.host.stage.contexts:
             return self._siblings_in(found, key)
         if not isinstance(found, str | None):
-            more = f". {TAKE_A_CONTEXT}" if _has_siblings(found) else ""
+            more = f". {TAKE_A_CONTEXT}" if _is_list_and_context(found) else ""
             raise self._wrong("get", found, f"a str, or None{more}")
         return None if found is None else Item(to_bytes(found))
 
@@ -104,9 +104,16 @@ class Requests(ABC):
         return [opened(context or NOTHING, key, self._packer)] if self.host.stage.contexts else []
 
     def _siblings_in(self, found: Any, key: Key) -> Siblings:
-        if not _has_siblings(found):
+        if not _is_list_and_context(found):
             raise self._wrong("get", found, "a list of values and a context, such as ['milk', 'eggs'], clock")
         values, context = found
+        for value in values:
+            if not isinstance(value, str):
+                fix = "Each value must be a str"
+                if value is None:
+                    fix = "If the key has no value, the list must be empty: []"
+                said = f"`get` has returned {found!r}, with {value!r} in its list. {fix}"
+                raise self.host.mistake(self.yours.get, said)
         return siblings_of(values, self._sealed("get", key, context))
 
     def _sealed(self, method: str, key: Key, context: object) -> Context:
@@ -146,9 +153,9 @@ class Requests(ABC):
         return self.host.mistake(getattr(self.yours, method), said)
 
 
-def _has_siblings(found: object) -> bool:
-    """Return whether `get` has returned some values and a context."""
+def _is_list_and_context(found: object) -> bool:
+    """Return whether `get` has returned a list or tuple, and a context."""
     match found:
-        case tuple((list() | tuple() as values, _)):
-            return all(isinstance(value, str) for value in values)
+        case tuple((list() | tuple(), _)):
+            return True
     return False
