@@ -77,6 +77,13 @@ def test_last_tip_has_the_lines_of_its_milestone_and_no_others(step, number):
         assert {one.id for one in constants} == {one.id for one in constants if type(one.ctx) is ast.Store}
 
 
+@pytest.mark.parametrize("step", STEP_NUMBERS, ids="step{}.".format)
+def test_no_sentence_of_an_example_goes_on_in_the_next_row(step):
+    """An example keeps its line breaks on each screen. A row ends in a period, or in a result after a gap."""
+    rows = [row for milestone in mydb(step).milestones for row in milestone.example.splitlines()]
+    assert [row for row in rows if not row.endswith((".", "?", ":")) and "  " not in row] == []
+
+
 def functions_of(text):
     nodes = ast.walk(ast.parse(text))
     return {node.name: node for node in nodes if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)}
