@@ -29,7 +29,7 @@ def keeps_both_writes_at_one_server(harness: Harness) -> None:
         run.expect_read(via, "milk", "bread")
     with harness.cluster() as run:
         via = run.places()[-1]
-        run.say(f"{CUSTOMERS} customers write at {via}, and none of them reads.")
+        run.say(f"{CUSTOMERS} customers write at {via} without a read. Then another customer reads.")
         customers = Customers(run)
         for name in NAMES[:CUSTOMERS]:
             customers.put(name, f"milk for {name.capitalize()}", via)
@@ -43,7 +43,7 @@ def takes_turns_at_one_server(harness: Harness) -> None:
 
 
 def _take_turns(run: Run, via: str) -> None:
-    run.say(f"Ann and Ben take turns at {via}, and neither reads. Each replaces only their own cart.")
+    run.say(f"Ann and Ben take turns at {via}, and never see each other's writes. A third customer reads.")
     run.put("milk", via)
     run.put("bread", via, by="ben")
     run.expect_read(via, "milk", "bread")

@@ -141,7 +141,7 @@ def hands_back_siblings(harness: Harness) -> None:
         a, b, c, x, y = leave_hints(run)
         run.put("eggs", y, by="ben")
         run.wait()
-        run.say(f"The third replica dies too. {b} comes back, and later {a}. No customer reads.")
+        run.say(f"The third replica dies too, and a customer reads. Then {b} comes back, and later {a}.")
         run.kill(c)
         run.expect_read(x, "milk", "eggs")
         for replica in (b, a):

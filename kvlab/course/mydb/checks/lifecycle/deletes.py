@@ -201,7 +201,7 @@ def _miss_a_delete(run: Run, replica: str, via: str) -> None:
 
 def _repair_a_missed_delete(run: Run) -> None:
     a, b, c, x, _y = run.places()
-    run.say(f"Ann deletes her milk. {a} misses that, and gets no hint. No customer reads.")
+    run.say(f"Ann deletes her milk. {a} misses that, gets no hint, and must catch up before any read.")
     _miss_a_delete(run, a, via=x)
     run.expect_stored([a, b, c], within_ms=REPAIR_MS)
     run.settle()
