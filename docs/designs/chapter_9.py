@@ -81,7 +81,7 @@ class Dynamo(kvlab.Node):
         """Replace what the customer has seen. Return their new context."""
         self.living(key, W)  # refuse before counting, or the count has a gap
         count = self.disk.get(("count", key), 0) + 1
-        self.disk["count", key] = count  # so no restart gives out a dot twice
+        self.disk["count", key] = count  # so no count repeats after a restart
         dot = (self.me, count)
         context = joined(context or NOTHING, ({}, [dot]))
         await self.ask(W, self.keep, key, ({dot: value}, context))

@@ -49,7 +49,8 @@ def test_diff_has_only_the_parts_that_differ_and_each_of_them_whole():
 
 def test_last_tip_says_where_its_other_functions_come_from():
     words = mydb(8).milestone_hints("stays_honest_between_tries")[-1].text.partition("\n")[0]
-    assert words.endswith("`suppress` is from Python's `contextlib`. We wrote `alive` in an earlier step.")
+    assert "`suppress` is from Python's `contextlib`." in words
+    assert words.endswith("This code also calls `alive`, which our file already has.")
 
 
 def test_last_tip_shows_a_changed_helper_with_its_own_helpers_and_with_its_callers():
@@ -64,7 +65,7 @@ def test_last_tip_shows_a_changed_helper_with_its_own_helpers_and_with_its_calle
 def test_last_tip_leaves_out_what_an_earlier_chapters_helper_calls():
     tip = mydb(8).milestone_hints("hears_a_real_replica")[-1].text
     assert re.findall(r"def (\w+)", tip) == ["get", "merged", "ask"]
-    assert "We wrote `has_seen`, `joined`, `living`, `replicas` and `alive` in an earlier step." in tip
+    assert "also calls `has_seen`, `joined`, `living`, `replicas` and `alive`, which our file" in tip
 
 
 @pytest.mark.long
@@ -83,6 +84,11 @@ def test_fuzzer_names_the_lines_that_a_chapters_file_lacks(step, tmp_path):
     assert lines[0] == 'promises = ["no-lost-writes", "read-your-writes"]'
     file.write_text(file.read_text().replace("pass", "; ".join(lines), 1))
     assert lines_to_declare(stages.find(declared(file))) == []
+
+
+def test_chapter_6_explains_a_dot_before_our_lines_use_the_word():
+    texts = [tip.text for one in mydb(6).milestones for tip in mydb(6).milestone_hints(one.name)]
+    assert "**dot**" in next(text for text in texts if re.search(r"\bdots?\b", text))
 
 
 def test_chapter_8_has_one_line_for_each_check():

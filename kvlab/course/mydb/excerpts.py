@@ -90,7 +90,7 @@ def about_other_names(code: str, shown: Collection[str]) -> list[str]:
         elif name in missing:
             ours.append(f"`{name}`")
     if ours:
-        sentences.append(f"We wrote {listed(ours)} in an earlier step.")
+        sentences.append(f"This code also calls {listed(ours)}, which our file already has.")
     return sentences
 
 
