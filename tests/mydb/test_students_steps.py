@@ -9,8 +9,9 @@ from pathlib import Path
 
 import pytest
 
-from kvlab.course.engine.run_checks import run_checks
+from kvlab.course.engine.run_checks import PartRunner, run_checks
 from kvlab.course.mydb.step import mydb
+from kvlab.course.mydb.task import EARLIER
 from tests.helpers.variants import patched
 from tests.mydb.stuck import first_failure
 
@@ -41,6 +42,35 @@ def test_student_writes_at_most_15_lines_for_a_milestone(student):
     written = {milestone: lines_written(before, after) for milestone, before, after in steps_of(student)}
     print(student, written)
     assert max(written.values()) <= LINES_MAX
+
+
+@pytest.mark.parametrize("student", ["list_of_names", "set_of_names"])
+def test_student_with_names_and_no_clock_has_the_functions_of_the_tip(student):
+    tip = mydb(6).milestone("keeps_an_answer_small").tips[-1]
+    files = {milestone: after for milestone, _, after in steps_of(student)}
+    assert tip.partition("```python")[2].removesuffix("```") in files["keeps_an_answer_small"]
+
+
+def test_task_and_tips_name_put_where_its_context_must_cover_an_older_write():
+    """The student with a list returns only the new write from `put`, and first fails because of that here."""
+    name = "keeps_a_replaced_value_away"
+    _, words, lines = (tip.text for tip in mydb(6).milestone_hints(name))
+    assert all("`put` returns" in text for text in (mydb(6).milestone(name).api, words))
+    assert "def put" in lines.split("```")[1]
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("name", "released"),
+    [("keeps_an_answer_small", "keeps_one_cart_small"), ("repairs_a_replaced_value", EARLIER)],
+)
+def test_file_that_fails_a_split_milestone_also_fails_the_released_one(name, released, tmp_path):
+    """Both are in one check, so the file's grade is as it was."""
+    of, files = mydb(6), {milestone: before for milestone, before, _ in steps_of("list_of_names")}
+    (piece := tmp_path / of.piece).write_text(files[name], encoding="utf-8")
+    runner, parts = PartRunner(of, piece, seed=1), of.check_parts([of.milestone(name).check])
+    for milestone in (name, released):
+        assert not all(runner.run(part).passed for part in parts if part.milestone == milestone)
 
 
 @pytest.mark.long

@@ -72,6 +72,8 @@ SPLIT_FROM = {
     "outlives_a_clock_jump": "keeps_both_writes",
     "replaces_a_value_after_a_read": "replaces_what_was_read",
     "takes_turns_at_one_server": "replaces_only_his_own_write",
+    "keeps_an_answer_small": "keeps_one_cart_small",
+    "repairs_a_replaced_value": "keeps_earlier_promises",
 }
 """The milestones that were the first part of another one up to 0.10.0. Each inherits its count of tips."""
 

@@ -194,7 +194,7 @@ def keeps_a_replaced_value_away(harness: Harness) -> None:
             run.put("eggs", a, by="ben")
             run.expect_read(x, "eggs")
     with harness.cluster() as run:
-        run.say(f"Ann writes milk, bread and eggs, and {a} misses the bread. Her context must keep the milk.")
+        run.say(f"Ann writes milk, bread and eggs. {a} misses the bread, so the eggs must replace its milk.")
         run.put("milk", x)
         run.wait()
         with run.cut_off(a):

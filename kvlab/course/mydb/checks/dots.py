@@ -6,10 +6,12 @@ from contextlib import nullcontext
 from heapq import nlargest
 from itertools import cycle, islice
 from random import Random
+from typing import NamedTuple
 
 from kvlab.course.engine.traffic import Message, recording
 from kvlab.course.mydb.check_thresholds import COPY_MS, CUSTOMERS, FEW_WRITES, GROWTH, MANY_WRITES
 from kvlab.course.mydb.checks.clocks import replace_one_of_two, require_contexts
+from kvlab.course.mydb.checks.quorum import repairs_an_old_answer
 from kvlab.course.mydb.harness import CART, HOPS_MS, Harness, Run, Sample, rule_forbids
 from kvlab.course.mydb.sibling_model import NAMES, Customers
 from kvlab.course.verdict import Measurement
@@ -17,6 +19,15 @@ from kvlab.explain import violation as v
 
 WRITES = 8
 """In each run of random customers. A longer one is hard to follow in a report."""
+ONE_CART = "Ann opens her cart and changes it, again and again."
+
+
+class _Largest(NamedTuple):
+    """The largest messages of a read and a write. Each list has one, or none if none was sent."""
+
+    of_all: list[Message]
+    answer: list[Message]
+    """Of those that the read's coordinator gets from another server."""
 
 
 @rule_forbids(v.WrongRead)
@@ -147,9 +158,20 @@ def counts_on_after_a_restart(harness: Harness) -> None:
 
 
 @rule_forbids(v.OverBudget)
+def keeps_an_answer_small(harness: Harness) -> None:
+    """It has the run and the limit of the next milestone. So a file that passes that one passes this too."""
+    require_contexts(harness)
+    run, early, late = _write_often(harness, ONE_CART, reads=True)
+    few, many = _bytes(early.of_all), _bytes(late.answer)
+    bars = (f"any message, {FEW_WRITES} writes", few), (f"answer, {MANY_WRITES} writes", many)
+    measurement = Measurement("the largest answer to a read", many, int(GROWTH * few), "bytes", bars)
+    harness.measured(measurement, "bytes", Sample(run, CART, late.answer))
+
+
+@rule_forbids(v.OverBudget)
 def keeps_one_cart_small(harness: Harness) -> None:
     require_contexts(harness)
-    _compare_sizes(harness, "Ann opens her cart and changes it, again and again.", reads=True)
+    _compare_sizes(harness, ONE_CART, reads=True)
 
 
 @rule_forbids(v.OverBudget)
@@ -173,20 +195,35 @@ def forgets_no_old_write(harness: Harness) -> None:
         run.expect_read(x, "bread")
 
 
+def repairs_a_replaced_value(harness: Harness) -> None:
+    """Run a milestone of chapter 5 with its own task. The same check repeats it, so no grade changes."""
+    repairs_an_old_answer(harness)
+
+
 def _compare_sizes(harness: Harness, story: str, *, reads: bool) -> None:
-    with harness.cluster() as run:
-        run.say(story)
-        early = _largest_message(run, FEW_WRITES, reads=reads)
-        late = _largest_message(run, MANY_WRITES - FEW_WRITES, reads=reads)
-        run.expect_read("n1", "bread")
-    few, many = (sum(len(message.payload) for message in largest) for largest in (early, late))
+    run, early, late = _write_often(harness, story, reads=reads)
+    few, many = _bytes(early.of_all), _bytes(late.of_all)
     bars = (f"{FEW_WRITES} writes", few), (f"{MANY_WRITES} writes", many)
     measurement = Measurement("the largest message about one cart", many, int(GROWTH * few), "bytes", bars)
-    harness.measured(measurement, "bytes", Sample(run, CART, late))
+    harness.measured(measurement, "bytes", Sample(run, CART, late.of_all))
 
 
-def _largest_message(run: Run, writes: int, *, reads: bool) -> list[Message]:
-    """Write so often. Then return the largest message of a read and one more write, if they send any."""
+def _bytes(messages: list[Message]) -> int:
+    return sum(len(message.payload) for message in messages)
+
+
+def _write_often(harness: Harness, story: str, *, reads: bool) -> tuple[Run, _Largest, _Largest]:
+    """Return the run, and its largest messages after a few writes and after many."""
+    with harness.cluster() as run:
+        run.say(story)
+        early = _largest_messages(run, FEW_WRITES, reads=reads)
+        late = _largest_messages(run, MANY_WRITES - FEW_WRITES, reads=reads)
+        run.expect_read("n1", "bread")
+    return run, early, late
+
+
+def _largest_messages(run: Run, writes: int, *, reads: bool) -> _Largest:
+    """Write so often. Then return the largest messages of a read and one more write."""
     for number in range(writes):
         via = run.nodes[number % len(run.nodes)]
         if reads:
@@ -198,5 +235,7 @@ def _largest_message(run: Run, writes: int, *, reads: bool) -> list[Message]:
     via = run.places()[-1]
     with recording(run.world) as messages:
         reader = "ann" if reads else None  # a read would give Ann a new context, which may be smaller
-        ops = run.try_get(via, by=reader).op, run.put("bread", via).op
-    return nlargest(1, (message for message in messages if message.op in ops), lambda one: len(one.payload))
+        read, write = run.try_get(via, by=reader).op, run.put("bread", via).op
+    both = [message for message in messages if message.op in (read, write)]
+    answers = [message for message in both if message.op == read and message.receiver == via]
+    return _Largest(*(nlargest(1, some, lambda one: len(one.payload)) for some in (both, answers)))
