@@ -183,7 +183,7 @@ def test_pass_offers_questions_whose_runs_leave_the_editor_alone(page):
         expect(questions).to_contain_text("Suppose it were:")
         button(page, "an error").click()
         expect(page.locator(".kv-guessed")).to_contain_text("You said: an error. But it's")
-        expect(questions.locator(".kv-reason li").first).to_contain_text("where n1 runs line")
+        expect(questions.locator(".kv-reason li").first).to_contain_text(re.compile(r"line \d+"))
         if number < 3:
             button(page, "Next question").click()
     expect(questions).to_contain_text("0 of 3 right.")

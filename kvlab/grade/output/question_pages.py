@@ -21,11 +21,11 @@ ONE_COLUMN_MAX = 60
 """The lines of code that fit on a page without two columns."""
 
 _ABOUT_THE_KEY = (
-    "kvlab has run each story twice, with the change and without it. Below each answer, you see the first "
-    "thing that goes differently, and then the way to the answer. A good reason says the same in the "
-    "student's own words: what the changed line does in this story, and how that reaches the answer, or why "
-    "it doesn't. It needs no line numbers or exact values. The cart is cart:42, and T+56 is a timestamp from "
-    "56 ms into the story."
+    "kvlab has run each story twice, with the change and without it. Below each answer, you see what the "
+    "changed line does, and the way to the answer. A good reason says the same in the student's own words: "
+    "what the changed line does in this story, and how that reaches the answer, or why it has no effect. It "
+    "needs no line numbers or exact values. The cart is cart:42, and T+56 is a timestamp from 56 ms into the "
+    "story. A very long number is usually a hash."
 )
 _ROOM_FOR_A_REASON = '<p class="lines">Why?</p>' + 2 * '<p class="lines"></p>'
 _STYLE = """<style>

@@ -186,12 +186,12 @@ def test_class_gets_sheets_and_a_key_and_no_other_grade(tmp_path, monkeypatch):
     for name, sheet in sheets.items():
         assert sheet.count("Why?") == len(re.findall(r"<b>[A-D]: ", key[name])) == 3
         assert re.search("sheet [0-9A-F]{4}", sheet)[0] in key[name]
-        assert not re.search("<script|\x1b|Ann <b>|first difference|Either way|Without the change, it", sheet)
+        assert not re.search("<script|\x1b|Ann <b>|the changed line|Either way|Without the change, it", sheet)
     assert "has no carts at first" in unescape(sheets["Ben"])
     assert "has no carts at first" not in sheets["Cy"]
     assert "&lt;/div&gt;&lt;script&gt;" in sheets["Ben"]
     assert "Ben reads" not in sheets["Di"].replace("Ben reads the", "")  # it hasn't got that far
-    assert len(re.findall("<ul><li>(The first difference|Nothing that kvlab sees)", key["Ben"])) == 3
+    assert len(re.findall("<ul><li>(When|The changed line) ", key["Ben"])) == 3
     assert key["Ben"].replace("Ben <small>", "") != key["Ann <b>"].replace("Ann &lt;b&gt; <small>", "")
 
     with monkeypatch.context() as patch:

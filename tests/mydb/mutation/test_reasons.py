@@ -1,5 +1,6 @@
-"""The reason for an answer: the first difference between the two runs, and the way from there."""
+"""The reason for an answer: what the changed line does, and the way from there."""
 
+import re
 from pathlib import Path
 
 import pytest
@@ -37,20 +38,58 @@ class Shop(kvlab.Node):
         self.disk["order"] = [one for one in self.disk.get("order", []) if one != key] + [key]
 """
 
+RESENDS = """\
+import kvlab
+
+
+class Shop(kvlab.Node):
+    promises = ["convergence"]
+
+    async def put(self, key, value):
+        time = self.now()
+        await self.keep(key, value, time)
+        for peer in self.peers:
+            self.send(peer, self.keep, key, value, time)
+
+    async def get(self, key):
+        return self.store.get(key)
+
+    async def keep(self, key, value, time):
+        if key in self.store:
+            mine = self.disk[key]
+            if time < mine:
+                return
+            if time == mine and value < self.store[key]:
+                return
+        self.store[key] = value
+        self.disk[key] = time
+
+    async def run(self):
+        while True:
+            await self.sleep(800)
+            await self.resend()
+
+    async def resend(self):
+        for key in list(self.store):
+            for peer in self.peers:
+                self.send(peer, self.keep, key, self.store[key], self.disk[key])
+"""
+
 TASKS = quorum_with_tasks.TEXT
 
 CASES = {
     "another cart is evicted": ("a_read_in_between", "if key in self.store:", "if False:", EVICTS_IN_A_LOOP),
-    "same condition": ("four_carts", "if key in order:", "if False:"),
+    "same condition": ("a_cut", "if time < mine:", "if False:", RESENDS),
+    "a later write": ("writes_on_both_sides", "await self.keep(key, value, time)", "pass", RESENDS),
+    "both writes": ("writes_on_both_sides", "self.now()", "1", RESENDS),
+    "a read that evicts": ("three_carts", "order.remove(key)", "pass"),
     "a wait that outlasts the story": ("a_cut", "self.sleep(1000)", "self.sleep(100000)"),
-    "a wait that outlasts both stories": ("a_write_in_a_cut", "self.sleep(1000)", "self.sleep(100000)"),
     "nothing is sent": (
         "a_read_elsewhere",
         "await self.each(self.replicas(key), self.keep, key, value, need=1)",
         "pass",
     ),
     "a constant": ("a_read_after_a_death", "N = 3", "N = 1"),
-    "fewer answers": ("a_third_copy", "need=N", "need=1"),
     "no error": ("a_write_without_the_third", "need=N", "need=2"),
     "a variable": ("an_old_answer_first", "max(answers.values())", "min(answers.values())"),
     "an argument": ("a_late_message", "(self.now(), value)", "(1, value)"),
@@ -58,11 +97,6 @@ CASES = {
     "a constant of the class": ("a_write_with_two_replicas", "WRITE_QUORUM = 2", "WRITE_QUORUM = 3", TASKS),
     "another receiver": ("a_repair", "v != best", "v == best", TASKS),
     "a later condition": ("a_second_write_of_ann", "context or NOTHING", "NOTHING"),
-    "a skipped function that changes nothing": (
-        "a_second_write_of_ann",
-        "merged(self.disk.get(key, EMPTY), copy)",
-        "copy",
-    ),
     "a refusal": ("a_write_after_one_death", "self.living(key, W)", "self.living(key, 3)"),
     "a write that isn't refused": ("what_a_refused_write_leaves", "DEAD_MS = 1500", "DEAD_MS = 150000"),
     "news that isn't passed on": ("a_cut_cable", "self.beats[node] = beat", "pass"),
@@ -83,7 +117,7 @@ def runs_of(chapter, text, folder):
 
 def reason_of(folder, name, old, new, text=""):
     runs = runs_of(NAMED[name].chapter, text, folder)
-    return reason_for(runs, mutant_of(runs.text, old, new), NAMED[name])
+    return reason_for(runs, mutant_of(runs.text, old, new), NAMED[name]).steps
 
 
 @pytest.mark.parametrize("case", CASES)
@@ -97,10 +131,8 @@ def test_reason_reads_like_this(case, tmp_path, golden):
 
 def test_eviction_is_explained_by_its_limit_and_not_by_a_line_that_it_keeps_from_running(tmp_path):
     first, *rest = reason_of(tmp_path, "three_carts", "> 3", "> 2", EVICTS_IN_A_LOOP)
-    assert first.startswith(
-        "The first difference comes during “Ann writes milk into cart:2”, where n1 runs line 8."
-    )
-    assert "it deleted the cart in line 9 during “Ann writes milk into cart:2”" in rest[0]
+    assert first.startswith("When Ann writes milk into cart:2, n1 runs the changed line 8.")
+    assert "it deletes the cart in line 9 when Ann writes milk into cart:2" in rest[0]
     assert "line 13" not in " ".join([first, *rest])
 
 
@@ -119,8 +151,67 @@ def test_of_a_large_result_only_the_part_that_differs_is_told(tmp_path):
     merge = "def merge(a, b):\n    return {'note': 'x' * 99, 'newest': max(a, b)}\n\n\nclass Dynamo"
     text = solution_text(5).replace("class Dynamo", merge)
     text = text.replace("max(answers.values())", "merge(*answers.values())['newest']")
-    first, *_ = reason_of(tmp_path, "an_old_answer_first", "max(a, b)", "min(a, b)", text)
+    _, first, *_ = reason_of(tmp_path, "an_old_answer_first", "max(a, b)", "min(a, b)", text)
     assert first.endswith("has `(T+2, 'milk')` in `['newest']`. Without it, it has `(T+56, 'bread')` there.")
+
+
+def test_reason_tells_the_write_that_the_answer_comes_from(tmp_path):
+    first, *_ = reason_of(tmp_path, *CASES["a later write"])
+    assert first.startswith("When Ben writes eggs at n3, n3 runs the changed line 9.")
+
+
+def test_reason_begins_with_the_read_that_should_have_saved_the_cart(tmp_path):
+    first, *_ = reason_of(tmp_path, *CASES["another cart is evicted"])
+    assert first.startswith("When Ben reads cart:42, n1 runs the changed line 12.")
+
+
+def test_reason_names_each_server_that_the_line_calls(tmp_path):
+    first, *_ = reason_of(tmp_path, "a_cut", "await self.resend()", "pass", RESENDS)
+    assert re.search(r"Without it, n\d calls `keep` on n\d and n3\.$", first)
+
+
+def test_condition_comes_before_the_end_of_the_write_that_it_decides(tmp_path):
+    reason = " ".join(reason_of(tmp_path, *CASES["a write that isn't refused"]))
+    assert reason.index("but only with the change") < reason.index("`put` ends with")
+
+
+def test_loop_that_ends_early_is_compared_in_the_same_turn(tmp_path):
+    loop = """\
+        for turn in range(3):
+            wrong = []
+            wrong.append(turn)
+            if not wrong:
+                return
+"""
+    text = RESENDS.replace("    async def resend(self):\n", f"    async def resend(self):\n{loop}")
+    reason = " ".join(reason_of(tmp_path, "a_cut", "wrong.append(turn)", "pass", text))
+    assert (
+        "(`wrong` is empty). Without it, the condition is false (`wrong` is a list of 1 number, `[0]`)"
+        in reason
+    )
+
+
+@pytest.mark.parametrize(
+    ("name", "old", "new", "text", "is_good"),
+    [
+        pytest.param(*CASES["same condition"], True, id="always the same outcome"),
+        pytest.param(
+            "a_cut", "time == mine and value < self.store[key]", "True", RESENDS, False, id="another"
+        ),
+        pytest.param("a_third_copy", "need=N", "need=1", "", False, id="fewer answers"),
+        pytest.param("four_carts", "if key in order:", "if False:", "", False, id="too many values"),
+        pytest.param(
+            "a_write_in_a_cut", "self.sleep(1000)", "self.sleep(100000)", "", False, id="no condition"
+        ),
+    ],
+)
+def test_harmless_change_has_a_good_reason_only_if_its_line_decides_alike(
+    name, old, new, text, is_good, tmp_path
+):
+    runs = runs_of(NAMED[name].chapter, text, tmp_path)
+    mutant = mutant_of(runs.text, old, new)
+    assert runs.answer(mutant, NAMED[name]) == NAMED[name].usual
+    assert reason_for(runs, mutant, NAMED[name]).is_good == is_good
 
 
 def test_bug_in_the_reason_costs_only_the_reason(monkeypatch, tmp_path):
@@ -148,11 +239,11 @@ def test_replay_with_another_answer_is_not_compared(tmp_path):
     sample([one for one in SITUATIONS if one.chapter < 7], one_in=15),
     ids=lambda one: one.steps.__name__,
 )
-def test_each_change_that_gives_another_answer_has_a_first_difference(situation, tmp_path):
+def test_each_change_that_gives_another_answer_has_a_reason(situation, tmp_path):
     runs = runs_of(situation.chapter, "", tmp_path)
     for mutants in mutants_by_line(runs.text, runs.lines_in(situation)).values():
         for mutant in mutants:
             if runs.answer(mutant, situation) not in (None, situation.usual):
-                first, *_, last = reason_for(runs, mutant, situation)
-                assert first.startswith("The first difference comes "), mutant
-                assert "With the change" in last, mutant
+                *earlier, last = reason_for(runs, mutant, situation).steps
+                assert re.search("runs (the changed )?line", " ".join(earlier)), mutant
+                assert "With the change" in " ".join([earlier[-1], last]), mutant

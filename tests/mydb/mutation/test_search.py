@@ -7,6 +7,7 @@ from kvlab.course.mydb.mutation import search
 from kvlab.course.mydb.mutation.fallback import usual_questions
 from kvlab.course.mydb.mutation.mutants import Mutant
 from kvlab.course.mydb.mutation.question import FileQuestions, Wanted
+from kvlab.course.mydb.mutation.reason import compare
 from kvlab.course.mydb.mutation.runs import Runs
 from kvlab.course.mydb.mutation.search import questions_about
 from kvlab.course.mydb.mutation.situations import SITUATIONS
@@ -62,13 +63,13 @@ STORIES = {
     "milk | bread | no cart | an error",
     "a_restart_between_writes": "Ann writes milk at n2. n2 restarts. Ben writes eggs at n2. What does n4 "
     "have in its `store` now? milk | eggs | eggs and milk | nothing",
-    "a_cut_cable": "The cable between n2 and n4 is cut. 5 s pass. What does the `@kvlab.alive` method of "
+    "a_cut_cable": "The cable between n2 and n4 is cut. We wait 5 s. What does `alive` on "
     "n2 say about n4 now? alive | dead",
-    "a_write_after_two_deaths": "n2 and n4 die. 5 s pass. Ann writes milk at n5. What does she hear? "
+    "a_write_after_two_deaths": "n2 and n4 die. We wait 5 s. Ann writes milk at n5. What does she hear? "
     "ok | failed | unknown",
-    "a_write_during_a_handoff": "n2 and n4 die. 5 s pass. Ann writes milk at n5. Ann writes bread at n5, but "
-    "what n5 sends to n1 is held up. n5 and n3 die. n2 comes back. n1 hands the cart back to n2. Before n1 "
-    "has the answer, what was held up reaches n1. 10 s pass. What does n2 have in its `store` now? "
+    "a_write_during_a_handoff": "n2 and n4 die. We wait 5 s. Ann writes milk at n5. Ann writes bread at n5, "
+    "but what n5 sends to n1 is held up. n5 and n3 die. n2 comes back. n1 hands the cart back to n2. Before "
+    "n1 has the answer, what was held up reaches n1. We wait 10 s. What does n2 have in its `store` now? "
     "milk | bread | bread and milk | nothing",
 }
 
@@ -98,7 +99,6 @@ def test_write_during_a_handoff_is_lost_if_it_is_not_owed_again(tmp_path):
 @pytest.mark.long
 def test_three_questions_change_new_lines_and_their_runs_give_the_answers():
     text, found = solution_text(5), about(5)
-    assert {one.goes_wrong for one in found.questions} == {True, False}
     assert (
         len({one.story for one in found.questions}) == len({one.mutant.line for one in found.questions}) == 3
     )
@@ -109,10 +109,31 @@ def test_three_questions_change_new_lines_and_their_runs_give_the_answers():
     for one in found.questions:
         assert one.mutant.old not in solution_text(4)
         assert one.mutant.line in found.listing
-        assert f"runs line {one.mutant.line}." in one.account[0]
-        assert one.account[-1].startswith("The story is about this rule") == one.goes_wrong
+        assert f"changed line {one.mutant.line}" in " ".join(one.account)
+        assert "rule" not in one.account[-1]
         result = result_of(5, one.mutant.applied_to(text), one.scenario)
         assert result is (Result.FAILS if one.goes_wrong else Result.PASSES)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("seed", "12")
+def test_one_of_three_changes_is_harmless_and_its_reason_says_why(seed):
+    (harmless,) = [one for one in about(6, seed=seed).questions if not one.goes_wrong]
+    assert "has the same result as the old line" in " ".join(harmless.account)
+
+
+@pytest.mark.long
+def test_question_without_a_good_reason_is_asked_only_about_a_given_milestone(monkeypatch):
+    monkeypatch.setattr(compare, "WORDS_MAX", 5)
+    assert about(1).questions == ()
+    assert about(1, about=("counts_a_read_as_a_use",), count=1).questions
+
+
+@pytest.mark.long
+def test_belief_is_asked_by_the_name_of_the_readers_method(tmp_path):
+    text = solution_text(7).replace("def alive(", "def is_up(").replace("self.alive(", "self.is_up(")
+    played = Runs(mydb(7), text, tmp_path).played(None, NAMED["a_death"])
+    assert played.ending.question == "What does `is_up` on n2 say about n4 now?"
 
 
 @pytest.mark.long
@@ -198,15 +219,10 @@ def test_listing_has_a_function_that_only_the_mutant_reaches(monkeypatch):
 
 
 @pytest.mark.long
-def test_question_without_harm_prefers_a_story_that_can_end_both_ways(monkeypatch):
+def test_harmless_change_is_not_asked_if_its_line_does_something_else(monkeypatch):
     line = "if answer != newest:"
     only_these(monkeypatch, solution_text(5), (line, "if True:"), (line, "if False:"))
-    first = next(
-        found for seed in "123" if not (found := about(5, seed=seed, count=1).questions[0]).goes_wrong
-    )
-    assert first.mutant.new == "if True:"
-    assert first.story[-1] == "Ben reads the cart at n1."
-    assert first.verdict(first.answer) == f"Yes: {first.answer}. Without the change, the answer is the same."
+    assert [one.mutant.new for seed in "123" for one in about(5, seed=seed).questions] == ["if False:"] * 3
 
 
 @pytest.mark.long
@@ -218,11 +234,13 @@ def test_same_code_in_other_words_is_no_question_and_no_mutant_is_asked_twice(mo
 
 @pytest.mark.long
 def test_harmless_change_names_a_story_in_which_it_matters(monkeypatch):
-    only_these(monkeypatch, solution_text(7), ("len(servers) < need", "len(servers) <= need"))
+    only_these(monkeypatch, solution_text(7), ("if len(servers) < need:", "if len(servers) <= need:"))
     asked = (one for seed in "123" for one in about(7, seed=seed, count=1).questions)
-    assert next(one for one in asked if not one.goes_wrong).account[-1] == (
-        "The same change does matter in another story: “n2 dies. 5 s pass. Ann writes milk at n4. What does "
-        "she hear?” There, it's “failed” with the change, and “ok” without it."
+    first = next(one for one in asked if not one.goes_wrong)
+    assert first.verdict(first.answer) == f"Yes: {first.answer}. Without the change, the answer is the same."
+    assert first.account[-1] == (
+        "The same change does matter in another story: “n2 dies. We wait 5 s. Ann writes milk at n4. "
+        "What does she hear?” There, it's “failed” with the change, and “ok” without it."
     )
 
 

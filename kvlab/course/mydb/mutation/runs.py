@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import ast
+from collections import Counter
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from functools import cached_property
@@ -25,6 +27,7 @@ from kvlab.course.mydb.mutation.situations import Situation
 from kvlab.course.mydb.mutation.story import Ending, Impossible, Story
 from kvlab.course.mydb.step import FIRST_WITH_A_RING, MydbStep
 from kvlab.errors import KvlabError
+from kvlab.explain.recording.source_index import SourceIndex
 from kvlab.script.debugger import tracing
 from kvlab.world.print_capture import without_await_warnings
 
@@ -42,10 +45,14 @@ SLIPS = (ArithmeticError, AttributeError, LookupError, NameError, TypeError, Val
 
 
 class Trace(NamedTuple):
-    lines: set[int]
-    """Those of the file that have run."""
+    events: Counter[int]
+    """How often the tracer has seen each line of the file."""
     errors: set[type[Exception]]
     """The SLIPS that it has raised, even if it has caught them."""
+
+    @property
+    def lines(self) -> set[int]:
+        return set(self.events)
 
 
 class Played(NamedTuple):
@@ -111,6 +118,17 @@ class Runs:
             return False
         return (one.ending.answer, one.messages) != (other.ending.answer, other.messages)
 
+    def takes_the_same_lines(self, mutant: Mutant, situation: Situation) -> bool:
+        """Return whether the other lines of its function run as often as in the unchanged file."""
+        one, other = self.trace_of(mutant, situation).events, self.trace_of(None, situation).events
+        return all(
+            one[line] == other[line] for line in self._source.around(mutant.line) if line != mutant.line
+        )
+
+    @cached_property
+    def _source(self) -> SourceIndex:
+        return SourceIndex(self.text)
+
     def played(self, mutant: Mutant | None, situation: Situation, variation: int = 0) -> Played | None:
         """Return None if there is no run, or if its answer is none of the choices."""
         key = mutant, situation, variation
@@ -149,7 +167,7 @@ class Runs:
         delays = [f"slow {servers[variation % len(servers)]} {SLOWER_MS}ms"] if variation else []
         with self._cluster(mutant, variation) as (run, config), recording(run.world) as messages:
             run.wait(IDLE_MS[variation])
-            story = Story(run, self._task.chapter, cart, servers, delays, messages)
+            story = Story(run, self._task.chapter, cart, servers, delays, messages, self._alive_method)
             ending = situation.steps(story)
             stored = {node: sorted(run.stored(node, cart)) for node in run.running()}
         if METER.error is not None:  # the file has caught it
@@ -189,6 +207,14 @@ class Runs:
         return self._servers[cart]
 
     @cached_property
+    def _alive_method(self) -> str:
+        """The name of the method with `@kvlab.alive`. If we can't find it, that decorator."""
+        for function in self._source.functions.values():
+            if any(ast.unparse(one).rpartition(".")[2] == "alive" for one in function.tree.decorator_list):
+                return function.name
+        return "@kvlab.alive"
+
+    @cached_property
     def _config(self) -> ClusterConfig:
         """A mutant has the same class, and looking that over takes as long as a run."""
         with restrictions.around(self.file_of(None)):
@@ -207,12 +233,12 @@ class Runs:
 
 @contextmanager
 def _tracing(file: Path) -> Iterator[Trace]:
-    trace, name = Trace(set(), set()), str(file)
+    trace, name = Trace(Counter(), set()), str(file)
 
     def note(frame: FrameType, event: str, argument: Any) -> Any:
         if frame.f_code.co_filename != name:
             return None
-        trace.lines.add(frame.f_lineno or 0)  # the cleanup of an `except` has no line
+        trace.events[frame.f_lineno or 0] += 1  # the cleanup of an `except` has no line
         if event == "exception" and issubclass(argument[0], SLIPS):
             trace.errors.add(argument[0])
         return note

@@ -2,7 +2,8 @@
 
 A line is about the chapter's idea if one of its mutants is killed in a situation of this chapter, and in no
 basic situation of an earlier one. A question shows that mutant, or a run in which a mutant of that line
-makes no difference. We want both kinds among the three, so the story alone doesn't tell the answer.
+makes no difference. At most one of the three is of that kind, so the story alone doesn't tell the answer.
+We only ask a question if we can give a good reason for its answer.
 
 Invariant: the result depends only on the arguments, and a smaller `count` gives its first questions. So the
     budget counts runs, and not seconds.
@@ -11,8 +12,8 @@ Invariant: the result depends only on the arguments, and a smaller `count` gives
 from __future__ import annotations
 
 import tempfile
-from collections.abc import Iterator, Sequence
-from itertools import chain, islice, product, takewhile
+from collections.abc import Callable, Iterator, Sequence
+from itertools import islice, product, takewhile
 from pathlib import Path
 from random import Random
 from typing import NamedTuple, TypeVar
@@ -21,7 +22,7 @@ from kvlab.course.mydb.harness import CART
 from kvlab.course.mydb.mutation.listing import needed_lines
 from kvlab.course.mydb.mutation.mutants import Mutant, mutants_by_line, new_lines
 from kvlab.course.mydb.mutation.question import FileQuestions, MutantQuestion, Wanted
-from kvlab.course.mydb.mutation.reason.compare import reason_for
+from kvlab.course.mydb.mutation.reason.compare import Reason, reason_for
 from kvlab.course.mydb.mutation.runs import VARIATIONS, Runs
 from kvlab.course.mydb.mutation.situations import SITUATIONS, Situation
 from kvlab.course.mydb.mutation.story import about_servers, setting
@@ -29,10 +30,15 @@ from kvlab.course.mydb.step import MydbStep
 
 RUNS_MAX = 150
 """The most new runs in the search for one question."""
+REASON_RUNS = 25
+"""How many of those runs a reason counts as. It records two runs line by line."""
 MUTANTS_MAX = 6
 """The most of one line. Otherwise, a long line could use up those runs."""
 LAST_ABOUT_THE_RING = 4
 """The chapter."""
+
+DECISIONS = ("if ", "elif ", "while ", "return ")
+"""How the lines begin for whose harmless change there can be a reason."""
 
 T = TypeVar("T")
 
@@ -44,6 +50,7 @@ class _Candidate(NamedTuple):
 
 class _Chosen(NamedTuple):
     asked: _Candidate
+    reason: Reason
     harmed: Situation | None = None
     """If the change makes no difference in the question's story, one in which it does."""
 
@@ -72,7 +79,7 @@ def _questions(
             new -= runs.lines_of_the_ring()
         search = _Search(runs, mutants_by_line(text, new), own, basic, Random(wanted.seed))
         found = islice(search.harmful() if wanted.about else search.chosen(), wanted.count)
-        chosen = {one.asked: _question(task, runs, one) for one in found}
+        chosen = {one.asked: _question(task, runs, one, names_the_rule=bool(wanted.about)) for one in found}
         if not chosen:
             return FileQuestions()
         ran = {line for one in chosen for line in runs.lines_in(one.situation) | runs.trace_of(*one).lines}
@@ -83,13 +90,13 @@ def _questions(
         return FileQuestions(tuple(chosen.values()), servers, setting(task), listing)
 
 
-def _question(task: MydbStep, runs: Runs, chosen: _Chosen) -> MutantQuestion:
+def _question(task: MydbStep, runs: Runs, chosen: _Chosen, *, names_the_rule: bool) -> MutantQuestion:
     mutant, situation = chosen.asked
     played = runs.played(mutant, situation)
     assert played is not None
-    account = [*reason_for(runs, mutant, situation)]
-    if played.ending.answer != situation.usual:
-        account.append(f"The story is about this rule: {task.milestone(situation.milestone).rule}")
+    account = [*chosen.reason.steps]
+    if names_the_rule:
+        account.append(f"The rule of this milestone is: {task.milestone(situation.milestone).rule}")
     elif chosen.harmed and (harm := runs.played(mutant, chosen.harmed)):
         story = " ".join([*harm.sentences, harm.ending.question])
         answers = f"“{harm.ending.answer}” with the change, and “{chosen.harmed.usual}” without it"
@@ -120,6 +127,7 @@ class _Search:
         self._mutants = {line: self._shuffled(mutants[line])[:MUTANTS_MAX] for line in lines}
         self._situations = {line: self._shuffled(self._through(line, own)) for line in self._mutants}
         self._asked: list[_Candidate] = []
+        self._reasons: dict[_Candidate, Reason] = {}
 
     def _rank(self, line: int) -> float:
         """A line that also runs in the basic situations is less likely to be about this chapter."""
@@ -132,40 +140,65 @@ class _Search:
         return [one for one in situations if line in self._runs.lines_in(one)]
 
     def chosen(self) -> Iterator[_Chosen]:
-        """Yield up to three. Without one of the wanted kind, the other kind will do."""
-        for goes_wrong in self._shuffled([True, False, self._random.choice((True, False))]):
-            if found := self._next(goes_wrong, not goes_wrong):
+        """Yield up to three, of which at most one has a harmless change."""
+        has_a_harmless_one = False
+        for goes_wrong in self._shuffled([True, True, False]):
+            found = self._next(self._harmful) if goes_wrong or has_a_harmless_one else None
+            if not found and not has_a_harmless_one:
+                found = self._next(self._harmless)
+                has_a_harmless_one = found is not None
+            if not found and not goes_wrong:
+                found = self._next(self._harmful)
+            if found:
                 yield found
 
     def harmful(self) -> Iterator[_Chosen]:
-        """Yield only those whose change gives another answer."""
-        while found := self._next(True):
+        """Yield only those whose change gives another answer. Without a good reason, a weaker one will do."""
+        while found := self._next(self._harmful) or self._next(self._refused):
             yield found
 
-    def _next(self, *kinds: bool) -> _Chosen | None:
-        """Find one more question, of the first of these kinds that has any. True: its change does harm."""
+    def _next(self, kind: Callable[[list[_Candidate]], Iterator[_Chosen]]) -> _Chosen | None:
+        """Find one more question of this kind. It shares no mutant and no situation with an earlier one."""
         self._runs.limit = self._runs.count + RUNS_MAX
         used = [one.mutant.line for one in self._asked]
-        lines = sorted(self._mutants, key=used.__contains__)
-        found = next(chain.from_iterable(self._new(lines, goes_wrong) for goes_wrong in kinds), None)
-        if found:
-            self._asked.append(found.asked)
-        return found
-
-    def _new(self, lines: Sequence[int], goes_wrong: bool) -> Iterator[_Chosen]:
-        """Yield those that share no mutant and no situation with an earlier question."""
         taken = {part for one in self._asked for part in one}
-        for line in lines:
+        for line in sorted(self._mutants, key=used.__contains__):
             free = [one for one in self._pairs(line) if taken.isdisjoint(one)]
-            free.sort(key=self._repeats_the_choices)
-            if goes_wrong:
-                yield from (_Chosen(one) for one in free if self._is_killed(one))
-            elif any(map(self._is_usual, free)) and (killed := self._first_killed(line)):
-                free.sort(key=lambda one: one.situation != killed.situation)  # that story can end both ways
-                for one in filter(self._survives, free):
-                    harmed = self._first_killed(line, one.mutant)
-                    if self._is_usual(one):  # that search may have given the mutant up
-                        yield _Chosen(one, harmed and harmed.situation)
+            if found := next(kind(sorted(free, key=self._repeats_the_choices)), None):
+                self._asked.append(found.asked)
+                return found
+        return None
+
+    def _harmful(self, free: list[_Candidate]) -> Iterator[_Chosen]:
+        for one in filter(self._is_killed, free):
+            if reason := self._good_reason(one):
+                yield _Chosen(one, reason)
+
+    def _refused(self, free: list[_Candidate]) -> Iterator[_Chosen]:
+        """Yield those that `_harmful` has passed over because of their reason."""
+        return (
+            _Chosen(one, self._reasons[one]) for one in free if one in self._reasons and self._is_killed(one)
+        )
+
+    def _harmless(self, free: list[_Candidate]) -> Iterator[_Chosen]:
+        """The candidates must be of one line."""
+        free = [one for one in free if one.mutant.old.startswith(DECISIONS)]
+        if any(map(self._goes_the_usual_way, free)) and (killed := self._first_killed(free[0].mutant.line)):
+            free.sort(key=lambda one: one.situation != killed.situation)  # that story can end both ways
+            for one in filter(self._survives, free):
+                harmed = self._first_killed(one.mutant.line, one.mutant)
+                # That search may have given the mutant up.
+                if self._is_usual(one) and (reason := self._good_reason(one)):
+                    yield _Chosen(one, reason, harmed and harmed.situation)
+
+    def _good_reason(self, one: _Candidate) -> Reason | None:
+        """Return None if its reason isn't good, or if the budget is used up."""
+        runs = self._runs
+        if one not in self._reasons and runs.count <= runs.limit:
+            self._reasons[one] = reason_for(runs, *one)
+            runs.limit -= REASON_RUNS
+        reason = self._reasons.get(one)
+        return reason if reason and reason.is_good else None
 
     def _repeats_the_choices(self, one: _Candidate) -> bool:
         """Return whether an earlier question has the same ones, such as milk or nothing."""
@@ -183,14 +216,21 @@ class _Search:
     def _is_usual(self, one: _Candidate) -> bool:
         return self._runs.answer(*one) == one.situation.usual
 
+    def _goes_the_usual_way(self, one: _Candidate) -> bool:
+        """Return whether it has the usual answer, with as many messages as the unchanged file."""
+        return self._is_usual(one) and not self._runs.differs(*one)
+
     def _survives(self, one: _Candidate) -> bool:
         """Return whether the mutant does no harm in this story, also none that the question doesn't ask for.
 
         It must still do something else than the file, or it may be the same code in other words.
         """
-        if not self._is_usual(one) or self._runs.does_other_harm(*one) or not self._is_fair(one):
+        runs = self._runs
+        if not self._goes_the_usual_way(one) or runs.does_other_harm(*one):
             return False
-        return any(self._runs.differs(one.mutant, other) for other in self._situations[one.mutant.line])
+        if not runs.takes_the_same_lines(*one) or not self._is_fair(one):
+            return False
+        return any(runs.differs(one.mutant, other) for other in self._situations[one.mutant.line])
 
     def _is_killed(self, one: _Candidate) -> bool:
         if self._runs.answer(*one) in (None, one.situation.usual):

@@ -6,6 +6,7 @@ Invariant: a sentence says what is done to the servers, and never what they make
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Sequence
 from enum import Enum, auto
 from itertools import combinations
@@ -24,6 +25,7 @@ FIRST_WITH_SIBLINGS = 6
 STEP_MS = 50
 """The time after a request, for its last messages to arrive."""
 
+CUSTOMERS, WE_WAIT = ("Ann", "Ben"), "We wait"
 NOTHING, NO_CART, ERROR = "nothing", "no cart", "an error"
 ONLY_REPLICAS, OTHERS_TOO = "only its three replicas", "its three replicas, and others too"
 NOT_ALL_REPLICAS = "not all of its replicas"
@@ -60,13 +62,24 @@ def setting(task: MydbStep) -> str:
     """Say what each story of a chapter takes for granted."""
     if task.nodes == 1:
         return "The server runs the changed file, and has no carts at first."
-    contexts = " A customer writes with the context of their last answer, or with `None` before their first."
+    contexts = (
+        " Each write comes with the context that `put` or `get` has last returned to that customer. If "
+        "there is none yet, it's `None`."
+    )
     return (
         f"The servers n1 to n{task.nodes} run the changed file, and their clocks agree. There is one cart, "
-        f"and it's new. A message takes about 2 ms, and a cut loses it for good. A call waits {TIMEOUT_MS} "
-        f"ms. After each answer to a customer, {STEP_MS} ms pass."
-        f"{contexts if task.chapter >= FIRST_WITH_SIBLINGS else ''}"
+        "and it's new. A message takes about 2 ms. If a cut stops it, it's lost, and doesn't arrive later. "
+        f"A call waits up to {TIMEOUT_MS} ms for its answer. After each answer to a customer, {STEP_MS} ms "
+        f"pass.{contexts if task.chapter >= FIRST_WITH_SIBLINGS else ''}"
     )
+
+
+def as_a_time(sentence: str) -> str:
+    """Turn a sentence of a story into words such as "when the network heals"."""
+    event = re.split(r", but |: |\.$", sentence)[0]
+    if not event.startswith(CUSTOMERS):
+        event = event[0].lower() + event[1:]
+    return f"{'while' if sentence.startswith(WE_WAIT) else 'when'} {event}"
 
 
 def about_servers(replicas: Sequence[str], *, may_change: bool) -> str:
@@ -88,12 +101,13 @@ class Story:
         servers: Sequence[str],
         delays: Sequence[str],
         messages: Sequence[Message],
+        alive_method: str,
     ) -> None:
         """`delays` are lines of a scenario that the story doesn't mention. They last throughout.
 
-        `messages` grows by each one that arrives.
+        `messages` grows by each one that arrives. `alive_method` is the name of the one with `@kvlab.alive`.
         """
-        self._messages = messages
+        self._messages, self._alive_method = messages, alive_method
         self._run, self._chapter, self._cart, self._delays = run, chapter, cart, delays
         run.do(*delays)
         self.a, self.b, self.c, self.x, self.y = (*servers, *[""] * (5 - len(servers)))
@@ -112,7 +126,7 @@ class Story:
     # -- time and faults -------------------------------------------------------------------------
 
     def wait(self, seconds: int) -> None:
-        self._say(f"{seconds} s pass.", f"wait {seconds}s")
+        self._say(f"{WE_WAIT} {seconds} s.", f"wait {seconds}s")
 
     def kill(self, *nodes: str) -> None:
         self._say(f"{_they(nodes, 'die')}.")
@@ -135,7 +149,8 @@ class Story:
         self._say("The network heals.", "heal", *self._delays)
 
     def slow(self, node: str) -> None:
-        self._say(f"From now on, messages to and from {node} take {SLOW_MS} ms longer.")
+        delay = f"each message to or from it takes {SLOW_MS} ms longer"
+        self._say(f"{node} becomes the slowest server to answer: {delay}.")
         self._run.do(f"slow {node} {SLOW_MS}ms")
 
     # -- customers -------------------------------------------------------------------------------
@@ -234,7 +249,7 @@ class Story:
     def ask_belief(self, node: str, peer: str) -> Ending:
         world = self._run.world
         return Ending(
-            f"What does the `@kvlab.alive` method of {node} say about {peer} now?",
+            f"What does `{self._alive_method}` on {node} say about {peer} now?",
             ("alive", "dead"),
             "alive" if world.run(world.belief(node, peer)) == "alive" else "dead",
             lambda answer: [f"{node} sees {peer} = {answer.replace('dead', 'failed')}"],
@@ -245,7 +260,7 @@ class Story:
     def ask_traffic(self, value: str, seconds: int) -> Ending:
         """Wait, and ask whether a message has carried this value meanwhile."""
         earlier = len(self._messages)
-        self._say(f"Another {seconds} s pass.", f"wait {seconds}s")
+        self._say(f"{WE_WAIT} another {seconds} s.", f"wait {seconds}s")
         travels = any(value.encode() in message.payload for message in self._messages[earlier:])
         question = f"In these last {seconds} s, does {value} travel from one server to another?"
         return Ending(

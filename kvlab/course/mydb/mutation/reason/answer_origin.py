@@ -11,11 +11,12 @@ from kvlab.course.mydb.mutation.reason.effects import (
     call_words,
     capitalized,
     error_name,
+    is_empty,
     outcome,
 )
 from kvlab.course.mydb.mutation.reason.propagation import Comparison, last_fork
 from kvlab.course.mydb.mutation.reason.recorded_story import RecordedStory, with_callees
-from kvlab.course.mydb.mutation.story import Topic
+from kvlab.course.mydb.mutation.story import ERROR, Topic
 from kvlab.errors import listed
 from kvlab.explain.events.event import siblings_in
 from kvlab.explain.recording.requests import Request
@@ -29,18 +30,39 @@ CALLS_MAX = 3
 Changes = tuple[Assignment | None, Assignment | None]
 
 
-def way_to_the_answer(runs: Comparison) -> Iterator[str]:
-    """Yield the sentences between the first difference and the answer. Some may be empty."""
+def way_to_the_answer(runs: Comparison, change: Sequence[str]) -> Iterator[str]:
+    """Yield the sentences up to the answer, and put those about the `change` in place. Some may be empty."""
     ending = runs.changed.played.ending
+    if ending.topic is Topic.REQUEST:
+        yield from _last_request(runs, change)
+        return
+    yield from change
     match ending.topic:
         case Topic.STORE:
             yield from _stores(runs, ending.subjects)
-        case Topic.REQUEST:
-            yield from _last_request(runs)
         case Topic.BELIEF:
             yield from _belief(runs, peer=ending.subjects[0])
         case Topic.TRAFFIC:
             yield from _traffic(runs, value=ending.subjects[0])
+
+
+def answering_lines(runs: Comparison) -> list[Line]:
+    """Return the line that has made the answer in each run, if there is one."""
+    found = ((run, _answering_line(runs, run)) for run in (runs.usual, runs.changed))
+    return [Line(run, one) for run, one in found if one]
+
+
+def _answering_line(runs: Comparison, run: RecordedStory) -> Execution | None:
+    ending = run.played.ending
+    match ending.topic:
+        case Topic.STORE:
+            change = run.last_change_of_the_cart(_node_to_tell_of(runs, ending.subjects))
+            return change.by if change else None
+        case Topic.TRAFFIC:
+            message = _carrying(run, ending.subjects[0])
+            return message.by if message else None
+    call = _last_question(run) if ending.topic is Topic.BELIEF else run.call_of(run.requests[-1])
+    return _last_line(call) if call else None
 
 
 def _is_harmless(runs: Comparison) -> bool:
@@ -64,15 +86,26 @@ def _fork_before_changes(runs: Comparison, changes: Changes) -> str:
 # -- what a server stores ------------------------------------------------------------------------
 
 
+def _node_to_tell_of(runs: Comparison, nodes: Sequence[str]) -> str:
+    """Return the first node whose copies differ in the end. If none do, the one that changes last."""
+    changed = {node: runs.changed.last_change_of_the_cart(node) for node in nodes}
+    latest = max(filter(None, changed.values()), key=lambda change: change.index, default=None)
+    differing = (
+        one for one in nodes if _copy(changed[one]) != _copy(runs.usual.last_change_of_the_cart(one))
+    )
+    return next(differing, latest.step.node if latest else nodes[0])
+
+
 def _stores(runs: Comparison, nodes: Sequence[str]) -> Iterator[str]:
-    """Tell of the first node whose copies differ in the end. If none do, of the one that changes last."""
     changed = {node: runs.changed.last_change_of_the_cart(node) for node in nodes}
     usual = {node: runs.usual.last_change_of_the_cart(node) for node in nodes}
-    latest = max(filter(None, changed.values()), key=lambda change: change.index, default=None)
-    differing = (node for node in nodes if _copy(changed[node]) != _copy(usual[node]))
-    node = next(differing, latest.step.node if latest else nodes[0])
-    yield _last_write(runs, only_if_it_differs=bool(changed[node] or usual[node]))
-    yield from _store(runs, node, (changed[node], usual[node]))
+    node = _node_to_tell_of(runs, nodes)
+    fork, *stored = _store(runs, node, (changed[node], usual[node]))
+    write = _last_write(runs, only_if_it_differs=bool(changed[node] or usual[node]))
+    is_stored_later = any(
+        run.part_of(one.step) > run.part_of(run.requests[-1].steps[0]) for run, one in answering_lines(runs)
+    )
+    yield from [write, fork, *stored] if is_stored_later else [fork, *stored, write]
     if len(nodes) > 1:
         yield both(_holders(changed), _holders(usual))
 
@@ -86,14 +119,15 @@ def _last_write(runs: Comparison, *, only_if_it_differs: bool) -> str:
     changed, usual = (run.call_of(run.requests[-1]) for run in (runs.changed, runs.usual))
     if changed is None or usual is None or runs.changed.requests[-1].is_a_read:
         return ""
-    if only_if_it_differs and _end(changed) == _end(usual):
+    if only_if_it_differs and _end(runs.changed, changed) == _end(runs.usual, usual):
         return ""
     when = capitalized(runs.changed.when(changed.step))
-    return f"{when}, {changed.step.node} runs `put`. {both(_end(changed), _end(usual))}"
+    ends = _end(runs.changed, changed), _end(runs.usual, usual)
+    return f"{when}, {changed.step.node} runs `put`. {both(*ends)}"
 
 
 def _copy(change: Assignment | None) -> list[str]:
-    return sorted(siblings_in(change.new)) if change else []
+    return sorted({*siblings_in(change.new)}) if change else []
 
 
 def _store(runs: Comparison, node: str, changes: Changes) -> Iterator[str]:
@@ -110,35 +144,41 @@ def _stored(run: RecordedStory, change: Assignment | None) -> str:
     if change is None:
         return "it hasn't stored the cart so far"
     line = f" in line {change.by.statement.line}" if change.by else ""
-    did = "deleted the cart" if change.new is MISSING else "stored that"
-    words, call = f"it {did}{line} {run.when(change.step)}", change.step.trigger
+    does = "deletes the cart" if change.new is MISSING else "stores that"
+    words, call = f"it {does}{line} {run.when(change.step)}", change.step.trigger
     if call is None or call.by is None or call.step.node == change.step.node:
         return words
-    return f"{words}, when {call.step.node} called `{call.method}` in line {call.by.statement.line}"
+    return f"{words} ({call.step.node} calls `{call.method}` in line {call.by.statement.line})"
 
 
 # -- what a customer hears -----------------------------------------------------------------------
 
 
-def _last_request(runs: Comparison) -> Iterator[str]:
+def _last_request(runs: Comparison, change: Sequence[str]) -> Iterator[str]:
     requests = runs.changed.requests[-1], runs.usual.requests[-1]
     changed, usual = runs.changed.call_of(requests[0]), runs.usual.call_of(requests[1])
     if changed is None or usual is None:  # kvlab has answered in place of the file
+        yield from change
         return
-    is_a_read = requests[0].is_a_read
     calls = _calls(runs.changed, requests[0]), _calls(runs.usual, requests[1])
-    copies = [*_copies_before_a_read(runs, changed, usual)] if is_a_read else []
-    yield from copies
-    if any(calls):
-        idle = f"{changed.step.node} waits for no call"
-        yield f"Now the {'read' if is_a_read else 'write'}. {both(calls[0] or idle, calls[1] or idle)}"
+    copies = [*_copies_before_a_read(runs, changed, usual)] if requests[0].is_a_read else []
+    idle = f"{_method_on(requests[0])} waits for no call"
+    called = both(calls[0] or idle, calls[1] or idle) if any(calls) else ""
     ends = _last_line(changed), _last_line(usual)
     refusals = [one if one.statement.kind is StatementKind.RAISE else None for one in ends]
+    fork = ""
     if any(refusals):
-        yield _fork_before(runs, *refusals)
+        fork = _fork_before(runs, *refusals)
     elif calls[0] == calls[1] and not copies:
-        yield _fork_before(runs, *ends)
-    yield both(_end(changed), _end(usual))
+        fork = _fork_before(runs, *ends)
+    first = runs.first
+    if calls[0] == calls[1] and first and first.call.root is changed and first.step.ms > changed.step.ms:
+        yield from (*copies, called, *change, fork)  # the changed line runs after a wait
+    elif all(calls):
+        yield from (*change, *copies, called, fork)
+    else:  # a run has ended before its calls
+        yield from (*change, *copies, fork, called)
+    yield both(_end(runs.changed, changed), _end(runs.usual, usual))
 
 
 def _copies_before_a_read(runs: Comparison, changed: Call, usual: Call) -> Iterator[str]:
@@ -149,7 +189,11 @@ def _copies_before_a_read(runs: Comparison, changed: Call, usual: Call) -> Itera
             runs.changed.last_change_of_the_cart(node, changed.step),
             runs.usual.last_change_of_the_cart(node, usual.step),
         )
-        if _copy(changes[0]) != _copy(changes[1]) or len(runs.changed.played.stored) == 1:
+        is_alone = len(runs.changed.played.stored) == 1
+        if is_alone and _copy(changes[0]) == _copy(changes[1]) and not _is_harmless(runs):
+            # The read itself may evict the cart.
+            changes = runs.changed.last_change_of_the_cart(node), runs.usual.last_change_of_the_cart(node)
+        if _copy(changes[0]) != _copy(changes[1]) or is_alone:
             yield from _store(runs, node, changes)
             return
 
@@ -175,7 +219,11 @@ def _calls(run: RecordedStory, request: Request) -> str:
     told = [f"{call_words(run, calls)}, and {_heard(calls, request)}" for calls in rounds.values()]
     if len(told) > CALLS_MAX:
         told[CALLS_MAX:] = ["makes more calls"]
-    return f"{first.node} {'. It also '.join(told)}" if told else ""
+    return f"{_method_on(request)} {'. It also '.join(told)}" if told else ""
+
+
+def _method_on(request: Request) -> str:
+    return f"`{request.steps[0].method}` on {request.steps[0].node}"
 
 
 def _heard(calls: Sequence[CallMessage], request: Request) -> str:
@@ -187,13 +235,17 @@ def _heard(calls: Sequence[CallMessage], request: Request) -> str:
     }
     senders: dict[str, list[str]] = {}
     for node, answer in sorted(answers.items()):
-        if answer.is_error:
-            what = "an error"
-        else:
-            what = "an answer" if answer.data is None and not request.is_a_read else as_code(answer.data)
-        senders.setdefault(what, []).append(node)
+        senders.setdefault(_answer_words(answer, request), []).append(node)
     told = [f"{what} from {listed(nodes)}" for what, nodes in senders.items()]
     return f"when it stops waiting, it has {', and '.join(told) or 'no answer'}"
+
+
+def _answer_words(answer: CallMessage, request: Request) -> str:
+    if answer.is_error:
+        return "an error"
+    if answer.data is None and not request.is_a_read:
+        return "an answer"
+    return "an empty answer" if is_empty(answer.data) else as_code(answer.data)
 
 
 def _last_line(call: Call) -> Execution:
@@ -207,7 +259,7 @@ def _last_line(call: Call) -> Execution:
     return began if error_name(began) == error_name(last) else last
 
 
-def _end(call: Call) -> str:
+def _end(run: RecordedStory, call: Call) -> str:
     name, last = call.function.name, _last_line(call)
     if call.end is CallEnd.RUNNING:
         return f"`{name}` still waits in line {last.statement.line} when the customer's time is up"
@@ -215,6 +267,9 @@ def _end(call: Call) -> str:
         return f"`{name}` ends with the `{error_name(last)}` from line {last.statement.line}"
     if name == "put":
         return "`put` returns without an error"
+    answer = run.played.ending.answer
+    if name == "get" and answer != ERROR:
+        return f"`get` returns {answer}"
     return f"`{name}` returns {as_code(call.result)}"
 
 
@@ -254,9 +309,7 @@ def _last_news(question: Call, peer: str) -> Assignment | None:
 def _traffic(runs: Comparison, value: str) -> Iterator[str]:
     changed, usual = _carrying(runs.changed, value), _carrying(runs.usual, value)
     yield _fork_before(runs, *(one.by if one else None for one in (changed, usual)))
-    yield "Now the last seconds. " + both(
-        _sent(runs.changed, changed, value), _sent(runs.usual, usual, value)
-    )
+    yield both(_sent(runs.changed, changed, value), _sent(runs.usual, usual, value))
 
 
 def _carrying(run: RecordedStory, value: str) -> CallMessage | None:
@@ -272,9 +325,9 @@ def _carrying(run: RecordedStory, value: str) -> CallMessage | None:
 
 def _sent(run: RecordedStory, message: CallMessage | None, value: str) -> str:
     if run.played.ending.answer == "no":
-        return f"no message has {value} in it"
+        return f"no message of the last wait has {value} in it"
     if message is None:  # a record doesn't look into all kinds of values
-        return f"a message has {value} in it"
+        return f"a message of the last wait has {value} in it"
     line = f" in line {message.by.statement.line}" if message.by else ""
     how = "the answer to" if message.question else "a call of"
-    return f"{message.step.node} sends {value} again{line}, in {how} `{message.method}`"
+    return f"{message.step.node} sends {value} again in the last wait, in {how} `{message.method}`{line}"

@@ -65,10 +65,28 @@ def as_code(value: Any, room: int = ROOM) -> str:
     return f"`{short(value, room, frozenset([CART]))}`"
 
 
+def is_empty(value: Any) -> bool:
+    """Return whether it's a container with nothing in it but empty containers."""
+    if isinstance(value, dict):
+        return not value
+    return isinstance(value, list | tuple | set | frozenset) and all(map(is_empty, value))
+
+
+def in_words(value: Any, room: int = ROOM) -> str:
+    """Write a value. If it has only brackets, or brackets and numbers, also say what it is."""
+    code = as_code(value, room)
+    if is_empty(value):
+        return f"a {type(value).__name__} of empty parts, {code}" if value else "empty"
+    if type(value) in (list, set) and all(type(one) is int for one in value):
+        return f"a {type(value).__name__} of {len(value)} number{'s' * (len(value) > 1)}, {code}"
+    return code
+
+
 def as_two_codes(one: Any, other: Any) -> Pair:
     """Write two values, with more room if their difference would get lost otherwise."""
-    room = ROOM if as_code(one) != as_code(other) or not differ(one, other) else 4 * ROOM
-    return as_code(one, room), as_code(other, room)
+    room = 2 * ROOM if as_code(one, 2 * ROOM) != as_code(other, 2 * ROOM) else 4 * ROOM
+    words = in_words(one, room), in_words(other, room)
+    return words if words[0] != words[1] else (as_code(one, room), as_code(other, room))
 
 
 def differ(one: Any, other: Any) -> bool:
@@ -76,12 +94,16 @@ def differ(one: Any, other: Any) -> bool:
     return full_text(one) != full_text(other)
 
 
-def effects(changed: Line, usual: Line) -> list[Pair]:
-    """Return what these did differently, the most telling first. Both must have begun in the same state."""
+def effects(changed: Line, usual: Line, *, began_alike: bool = True) -> list[Pair]:
+    """Return what these did differently, the most telling first.
+
+    `began_alike`: all variables had the same values before, so one run can tell what the other has kept.
+    """
     if turn := condition(changed, usual):
         return [(turn[0] + _first_of_the_body(changed), turn[1] + _first_of_the_body(usual))]
     calls = messages(changed, usual) or _answers(changed, usual)
-    found = [calls, _error(changed, usual), *_variables(changed, usual), _result(changed, usual)]
+    variables = _variables(changed, usual, began_alike=began_alike)
+    found = [calls, _error(changed, usual), *variables, _result(changed, usual)]
     if told := [*filter(None, found)]:
         return told[:EFFECTS_MAX]
     for describe in (_spawned, _wait):
@@ -102,24 +124,6 @@ def _outcomes(changed: Line, usual: Line) -> Pair:
     if operand_words(changed.execution) == operand_words(usual.execution):
         return outcome(changed), _bare_outcome(usual)
     return outcome(changed), outcome(usual)
-
-
-def common_effect(line: Line) -> str:
-    """Say what a line has done, if its twin in the other run has done the same."""
-    execution = line.execution
-    if said := outcome(line):
-        return said
-    if execution.end_index is None:
-        return _wait(line)
-    if error := error_name(execution):
-        return f"the line raises `{error}`"
-    if line.sent:
-        return f"{execution.node} {call_words(line.run, line.sent[:1])}"
-    before: dict[str, Any] = {}
-    for name, value in _assigned(execution, before).items():
-        was = "" if before.get(name, MISSING) is MISSING else f", and it was {as_code(before[name])} before"
-        return _has(name, value, as_code(value), is_assigned=True) + was
-    return "the line changes no variable, and sends nothing"
 
 
 def _first_of_the_body(line: Line) -> str:
@@ -168,7 +172,7 @@ def operand_words(execution: Execution) -> list[str]:
         is_the_result = any(part is not None and ast.unparse(part) == name for part in whole)
         says_nothing = is_the_result and (type(value) is bool or not is_a_condition)
         if not says_nothing and name not in known and differ(value, CART) and fits(value, 2 * ROOM):
-            told.append(f"`{name}` is {as_code(value, 2 * ROOM)}")
+            told.append(f"`{name}` is {in_words(value, 2 * ROOM)}")
     return told[:OPERANDS_MAX]
 
 
@@ -178,12 +182,21 @@ def call_words(run: RecordedStory, calls: Sequence[CallMessage]) -> str:
     return f"calls `{calls[0].method}` on {listed(receivers or ['no server'])}"
 
 
+def _all_calls(line: Line) -> str:
+    by_method: dict[str, list[CallMessage]] = {}
+    for call in line.sent:
+        by_method.setdefault(call.method, []).append(call)
+    told = ", and ".join(call_words(line.run, calls) for calls in by_method.values())
+    return f"{line.execution.node} {told or 'sends nothing in this line'}"
+
+
 def messages(changed: Line, usual: Line) -> Pair | None:
-    """Return the first call that differs: in its method, in its receivers, or in an argument."""
+    """Return how their calls differ: in the methods and receivers, in their number, or in an argument."""
+    if (all_calls := (_all_calls(changed), _all_calls(usual)))[0] != all_calls[1]:
+        return all_calls
     for count, (one, other) in enumerate(zip_longest(changed.sent, usual.sent)):
-        nothing = "sends nothing more in this line" if count else "sends nothing in this line"
         first, second = (
-            f"{line.execution.node} {call_words(line.run, [call]) if call else nothing}"
+            f"{line.execution.node} {call_words(line.run, [call]) if call else 'sends nothing more'}"
             for line, call in ((changed, one), (usual, other))
         )
         if first != second:
@@ -192,7 +205,7 @@ def messages(changed: Line, usual: Line) -> Pair | None:
         for arguments in zip(one.data, other.data, strict=False):
             if differ(*arguments):
                 codes = as_two_codes(*arguments)
-                return f"{first} with {codes[0]}", f"that argument is {codes[1]}"
+                return f"{first}, and one argument is {codes[0]}", f"that argument is {codes[1]}"
     return None
 
 
@@ -232,10 +245,10 @@ def _result(changed: Line, usual: Line) -> Pair | None:
     if outcome(changed) and _bare_outcome(changed) != _bare_outcome(usual):
         return _outcomes(changed, usual)
     first, second = as_two_codes(one.result, other.result)
-    return f"{_called(one)} returns {first}", f"it returns {second}"
+    return f"the result of {_called(one)} is {first}", f"it's {second}"
 
 
-def _variables(changed: Line, usual: Line) -> Iterator[Pair]:
+def _variables(changed: Line, usual: Line, *, began_alike: bool) -> Iterator[Pair]:
     """Yield each variable that ends up differently. Of a dict, name the one entry that differs."""
     before: dict[str, Any] = {}
     ones, others = _assigned(changed.execution, before), _assigned(usual.execution, before)
@@ -251,7 +264,11 @@ def _variables(changed: Line, usual: Line) -> Iterator[Pair]:
         first, second = as_two_codes(one, other)
         if (first, second) not in told:
             told.add((first, second))
-            yield _has(entry, one, first, name in ones), _has(entry, other, second, name in others)
+            kept = f"the line doesn't change `{entry}`"
+            yield (
+                _has(entry, one, first, name in ones) if began_alike or name in ones else kept,
+                _has(entry, other, second, name in others) if began_alike or name in others else kept,
+            )
 
 
 def _path_text(path: list[object]) -> str:
@@ -261,7 +278,7 @@ def _path_text(path: list[object]) -> str:
 def _has(name: str, value: Any, text: str, is_assigned: bool) -> str:
     if value is MISSING:
         return f"there is no `{name}` afterward"
-    return f"`{name}` ends up as {text}" if is_assigned else f"`{name}` stays {text}"
+    return f"`{name}` is now {text}" if is_assigned else f"`{name}` stays {text}"
 
 
 def _assigned(execution: Execution, before: dict[str, Any]) -> dict[str, Any]:

@@ -9,40 +9,44 @@ from itertools import takewhile
 from typing import NamedTuple
 
 from kvlab.course.mydb.mutation.listing import names_in
-from kvlab.course.mydb.mutation.reason.effects import Line, both, common_effect, effects
+from kvlab.course.mydb.mutation.reason.effects import Line, Pair, both, capitalized, effects
 from kvlab.course.mydb.mutation.reason.recorded_story import RecordedStory
 from kvlab.explain.recording.source_index import SourceIndex
-from kvlab.explain.recording.steps import Execution, StepKind
+from kvlab.explain.recording.steps import Execution
 
 
-class FirstDifference(NamedTuple):
+class Difference(NamedTuple):
     words: str
     at: Execution | None = None
     """In the changed file's run. None: no line shows a difference."""
 
 
-def first_difference(changed: RecordedStory, usual: RecordedStory, line: int) -> FirstDifference:
-    """Compare the runs of two files that differ in this line."""
-    lines = _touched_lines(usual.record.log.source, line)
+def first_difference(changed: RecordedStory, usual: RecordedStory, line: int) -> Difference | None:
+    """Compare the runs of two files that differ in this line. Return None if we see no difference."""
+    lines = touched_lines(usual.record.log.source, line)
     ones, others = _outline(changed, lines), _outline(usual, lines)
     in_step = [*takewhile(lambda pair: _place(pair[0]) == _place(pair[1]), zip(ones, others, strict=False))]
     touched = [pair for pair in in_step if pair[0].statement.line in lines]
     calls = {one.call for one, _ in touched}  # a record lacks some values, but a line nearby may show them
     nearby = [pair for pair in in_step if pair[0].call in calls]
-    for pairs, opening in ((touched, "The first difference comes"), (nearby, "A difference shows")):
+    for pairs in (touched, nearby):
         for one, other in sorted(pairs, key=_end):
             if found := effects(Line(changed, one), Line(usual, other)):
-                told = (", and ".join(side) for side in zip(*found, strict=True))
-                return FirstDifference(f"{opening} {_where(changed, one, line)}. {both(*told)}", one)
+                return difference_at(Line(changed, one), found, line)
     if len(in_step) < max(len(ones), len(others)):
         sides = _next_line(changed, ones[len(in_step) :]), _next_line(usual, others[len(in_step) :])
-        return FirstDifference(f"The runs part in what runs next. {both(*sides)}")
-    words = "Nothing that kvlab sees goes differently in this story."
-    if examples := [other for _, other in reversed(touched) if other.step.kind is not StepKind.ASKED]:
-        example = max(examples, key=lambda one: bool(one.step.op))  # best, one for a customer
-        effect = common_effect(Line(usual, example))
-        words += f" One example comes {_where(usual, example, line)}. Either way, {effect}."
-    return FirstDifference(words)
+        return Difference(f"The runs part in what runs next. {both(*sides)}")
+    return None
+
+
+def difference_at(line: Line, found: Iterable[Pair], changed_line: int) -> Difference:
+    """Say when and where a line of the changed file runs, and what it does differently."""
+    run, execution = line
+    is_changed = execution.statement.line <= changed_line <= execution.statement.last_line
+    what = f"the changed line {changed_line}" if is_changed else run.cite(execution)
+    told = (", and ".join(side) for side in zip(*found, strict=True))
+    when = capitalized(run.when(execution.step))
+    return Difference(f"{when}, {execution.node} runs {what}. {both(*told)}", execution)
 
 
 def _outline(run: RecordedStory, touched: set[int]) -> list[Execution]:
@@ -63,19 +67,11 @@ def _end(pair: Iterable[Execution]) -> float:
     return min(math.inf if one.end_index is None else one.end_index for one in pair)
 
 
-def _where(run: RecordedStory, execution: Execution, changed_line: int) -> str:
-    statement = execution.statement
-    where = f"{run.when(execution.step)}, where {execution.node} runs"
-    if statement.line <= changed_line <= statement.last_line:
-        return f"{where} line {changed_line}"
-    return f"{where} {run.cite(execution)}"
-
-
 def _next_line(run: RecordedStory, rest: list[Execution]) -> str:
     return f"{rest[0].node} runs {run.cite(rest[0])}, {run.when(rest[0].step)}" if rest else "the story ends"
 
 
-def _touched_lines(source: SourceIndex, line: int) -> set[int]:
+def touched_lines(source: SourceIndex, line: int) -> set[int]:
     """Return the first lines of the changed statement, and of those that use a constant which it sets."""
     changed = source.at.get(line)
     if changed is not None and changed.function is not None:

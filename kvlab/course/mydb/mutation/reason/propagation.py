@@ -29,7 +29,7 @@ class Comparison(NamedTuple):
     changed: RecordedStory
     usual: RecordedStory
     first: Execution | None
-    """The first difference, in the changed file's run. It has been told already."""
+    """The last execution of the changed line that the reason tells of, in the changed file's run."""
 
     def other(self, run: RecordedStory) -> RecordedStory:
         return self.usual if run is self.changed else self.changed
@@ -40,14 +40,17 @@ def last_fork(runs: Comparison, answer: Line) -> str:
     run, other = answer.run, runs.other(answer.run)
     missed = None  # the last link that the other run hasn't reached
     for link in _way_to(_source_in_one_run(runs, answer) or answer.execution):
-        twins = _twins(Line(run, link), other)
+        twins = _twins_in_similar_calls(Line(run, link), other)
         if not twins:
             missed = link
             continue
         guarded = Line(run, missed) if missed and missed.call is link.call else None
+        if guarded is not None:
+            twins = [_exit_after(twin) or twin for twin in twins]
         if guarded is not None and any(twin.enters == link.enters for twin in twins):
             break  # then something else than this header has stopped the other run
-        lines = Line(run, link), Line(other, max(twins, key=lambda twin: _likeness(link, twin)))
+        twin = max(twins, key=lambda twin: _likeness(link, twin))
+        lines = Line(run, _same_turn(link, twin) if guarded else link), Line(other, twin)
         changed, usual = lines if run is runs.changed else lines[::-1]
         if guarded is not None:
             return _at_a_header(runs, changed, usual, guarded)
@@ -58,9 +61,23 @@ def last_fork(runs: Comparison, answer: Line) -> str:
     return _only_in_one_run(runs, Line(run, missed), is_dated=True) if missed else ""
 
 
+def _exit_after(header: Execution) -> Execution | None:
+    """Return the turn of this guard clause, such as `if done: return` in a loop, that has ended its call."""
+    last_two = header.call.executions[-2:] if header.statement.is_guard_clause else []
+    is_an_exit = last_two and last_two[0].statement is header.statement and last_two[0].enters
+    return last_two[0] if is_an_exit else None
+
+
+def _same_turn(header: Execution, twin: Execution) -> Execution:
+    """If the twin has left its call in an earlier turn of a loop, return that turn of this header."""
+    turn = header.call.executions[min(twin.place, header.place)]
+    is_alike = turn.statement is header.statement and turn.enters == header.enters
+    return turn if is_alike and _exit_after(twin) is twin else header
+
+
 def _at_a_header(runs: Comparison, changed: Line, usual: Line, guarded: Line) -> str:
     pair = condition(changed, usual)
-    if pair is None or runs.first in _twins(changed, runs.changed):
+    if pair is None or runs.first in twins_of(changed, runs.changed):
         header = changed if guarded.run is changed.run else usual
         is_told = pair is not None and header.execution.enters and header.following is guarded.execution
         return "" if is_told else _only_in_one_run(runs, guarded, is_dated=True)
@@ -83,15 +100,29 @@ def _where(line: Line) -> str:
 
 def _only_in_one_run(runs: Comparison, line: Line, *, is_dated: bool) -> str:
     run, execution = line
+    if is_dated and twins_of(line, runs.other(run)):  # it runs there too, in another call
+        return ""
     side = "with" if run is runs.changed else "without"
     when = f"{capitalized(run.when(execution.step))}," if is_dated else "Then"
     return f"{when} {execution.node} runs {run.cite(execution)}, but only {side} the change."
 
 
-def _twins(line: Line, other: RecordedStory) -> list[Execution]:
+def twins_of(line: Line, other: RecordedStory) -> list[Execution]:
     """Return the other run's executions of this line: on the same node, in the same part of the story."""
     run, execution = line
     return other.runs_of(execution.node, execution.statement.line, run.part_of(execution.step))
+
+
+def _twins_in_similar_calls(line: Line, other: RecordedStory) -> list[Execution]:
+    """Return its twins in those calls of its function that share the most arguments with its own."""
+    call = line.execution.call
+    calls = [one.call for one in twins_of(Line(line.run, call.executions[0]), other)]
+    shared = {
+        one: sum(not differ(value, one.arguments.get(name)) for name, value in call.arguments.items())
+        for one in calls
+    }
+    most = max(shared.values(), default=0)
+    return [twin for twin in twins_of(line, other) if shared.get(twin.call, most) == most]
 
 
 def _likeness(one: Execution, twin: Execution) -> tuple[bool, int, float]:
@@ -112,20 +143,32 @@ def _way_to(execution: Execution | None) -> Iterator[Execution]:
     """Yield an execution, the headers that have let it run, and so on for what has called or sent it."""
     while execution is not None:
         yield execution
-        earlier = execution.call.executions[: execution.place]
-        for guard in reversed(execution.statement.guards):
-            if header := next((one for one in reversed(earlier) if one.statement is guard), None):
-                yield header
+        yield from headers_of(execution)
         execution = execution.call.origin
+
+
+def headers_of(execution: Execution) -> Iterator[Execution]:
+    """Yield the headers that have let it run, the nearest first."""
+    earlier = execution.call.executions[: execution.place]
+    for guard in reversed(execution.statement.guards):
+        if header := next((one for one in reversed(earlier) if one.statement is guard), None):
+            yield header
+
+
+def inputs_of(execution: Execution) -> list[Execution]:
+    """Return the executions that have set the variables that it uses."""
+    sources = [local.by for local in execution.used.values()]
+    sources += [change.by for change in execution.reads.values() if change]
+    return [*filter(None, sources)]
 
 
 def _source_in_one_run(runs: Comparison, answer: Line) -> Execution | None:
     """If both runs get to the answer's line, return the last source of its values that only this run has."""
     other = runs.other(answer.run)
-    if not _twins(answer, other):
+    if not twins_of(answer, other):
         return None
     sources = sorted(_sources(answer.execution), key=lambda one: one.index, reverse=True)
-    return next((one for one in sources if not _twins(Line(answer.run, one), other)), None)
+    return next((one for one in sources if not twins_of(Line(answer.run, one), other)), None)
 
 
 def _sources(execution: Execution) -> set[Execution]:
@@ -133,13 +176,12 @@ def _sources(execution: Execution) -> set[Execution]:
     found, waiting, root = {execution}, [execution], execution.call.root
     while waiting:
         one = waiting.pop()
-        sources = [local.by for local in one.used.values()]
-        sources += [change.by for change in one.reads.values() if change]
+        sources = inputs_of(one)
         sources += [
             call.executions[-1] for call in one.callees if call.executions and call.result is not None
         ]
         for source in sources:
-            if source is not None and source not in found and source.call.root is root:
+            if source not in found and source.call.root is root:
                 found.add(source)
                 waiting.append(source)
     return found

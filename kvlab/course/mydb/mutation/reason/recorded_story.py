@@ -11,6 +11,7 @@ from pathlib import Path
 from kvlab.course import restrictions
 from kvlab.course.mydb.harness import CART
 from kvlab.course.mydb.mutation.runs import Played
+from kvlab.course.mydb.mutation.story import as_a_time
 from kvlab.explain.no_steps import ANOTHER_WAY, TOO_COSTLY, NoSteps
 from kvlab.explain.pipeline import replay_of
 from kvlab.explain.recording.record import ROUTINE_EXECUTIONS_MAX, THRIFTY_FROM, Effort, Record
@@ -44,7 +45,7 @@ class RecordedStory:
         return bisect_right(self.played.begins_ms, step.ms) - 1
 
     def when(self, step: NodeStep) -> str:
-        """Say when a step runs, such as "during “Ben reads the cart at n1”"."""
+        """Say when a step runs, such as "when Ben reads the cart at n1"."""
         part, sentences = self.part_of(step), self.played.sentences
         if step.kind is StepKind.RESTART:
             return f"when {step.node} starts again"
@@ -53,8 +54,8 @@ class RecordedStory:
         if step.kind is StepKind.ASKED and step.ms >= self.record.steps[-1].ms:
             return "at the end"
         sentence = sentences[part]
-        which = f"the {_TIMES[sentences[:part].count(sentence)]} " if sentences.count(sentence) > 1 else ""
-        return f"during {which}“{sentence.removesuffix('.')}”"
+        which = f" for the {_TIMES[sentences[:part].count(sentence)]} time"
+        return as_a_time(sentence) + (which if sentences.count(sentence) > 1 else "")
 
     def cite(self, execution: Execution) -> str:
         """Name a statement by its line and its code."""
