@@ -15,15 +15,21 @@ from kvlab.course.mydb.step import mydb
 from kvlab.course.runner.child_process import check_piece
 from kvlab.course.runner.job import Caching, CheckOptions
 from kvlab.course.verdict import Failure, Verdict
-from tests.projects.runaway_slips import UNSEEN, growing_lines
+from tests.projects.runaway_slips import FIRST_TRIAL, SECOND_TRIAL, Slip, growing_lines
 
 RATIO_MAX = 1.5
 NAMED_MIN = 8
 
 
 def measure() -> Iterator[Figure]:
+    yield from _figures_of("first trial", FIRST_TRIAL)
+    yield from _figures_of("second trial", SECOND_TRIAL)
+
+
+def _figures_of(trial: str, slips: dict[str, Slip]) -> Iterator[Figure]:
+    """Check each file. Yield its time against a pass, and then how many verdicts name the line."""
     named = 0
-    for name, slip in UNSEEN.items():
+    for name, slip in slips.items():
         with tempfile.TemporaryDirectory() as folder:
             file = slip.file_in(Path(folder))
             verdict, took_s = _check(slip.step, file)
@@ -32,7 +38,7 @@ def measure() -> Iterator[Figure]:
         click.echo(f"  {name}: {failure.got if failure else 'It passes.'}", err=True)
         what = f"{mydb(slip.step).name}, {name} / a pass"
         yield Ratio(what, [took_s / _pass_s(slip.step)], at_most=RATIO_MAX)
-    yield Invariant("verdicts that name the line", [named], f"of {len(UNSEEN)}", at_least=NAMED_MIN)
+    yield Invariant(f"{trial}, verdicts that name the line", [named], f"of {len(slips)}", at_least=NAMED_MIN)
 
 
 def _names_one_of(failure: Failure, lines: list[int]) -> bool:

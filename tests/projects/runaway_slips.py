@@ -1,4 +1,4 @@
-"""Mistakes that make data multiply, as edits of our files. They are model-written.
+"""Mistakes that make data, messages or tasks multiply, as edits of our files. They are model-written.
 
 `# grows` marks each line that makes the value larger. It was set before kvlab saw the file.
 """
@@ -219,7 +219,7 @@ NO_HASH = """
         if path:
             self.rehash(tree, path[:-1], path, sorted(children.items()))
 """
-UNSEEN = {
+FIRST_TRIAL = {
     "the order takes itself": Slip(1, {"": USES}),
     "a cart lists each server that had it": Slip(2, {"": HEARD_BY}),
     "the ring wraps around again": Slip(3, {"": RING_AGAIN}),
@@ -242,4 +242,91 @@ UNSEEN = {
         10, DOTS_TWICE | {"self.counts[key] += 1": "self.counts[key] += 1000"}
     ),
 }
-"""These were written when the limits were fixed."""
+"""These were written when the limits were fixed. kvlab has changed since it first saw them."""
+
+OUTBOX = """for i in range(TOKENS))
+        self.outbox = []
+
+    async def run(self):
+        while True:
+            await self.sleep(100)
+            for key, version in list(self.outbox):
+                self.post(key, version)
+
+    def post(self, key, version):
+        self.outbox.append((key, version))  # grows
+        for node in self.replicas(key):
+            self.send(node, self.keep, key, version)
+"""
+POSTS = """version = (self.now(), value)
+        self.post(key, version)
+        await self.ask(W, self.keep, key, version)"""
+BACKS_UP = 'self.disk["backup", len(self.disk)] = dict(self.disk)  # grows'
+HEARD = "self.heard[node] = self.uptime()\n"
+SECOND_TRIAL = {
+    "`run` starts itself": Slip(
+        2, {"sleep(1000)\n": "sleep(1000)\n            self.spawn(self.run)  # grows\n"}
+    ),
+    "all versions are sent and appended": Slip(
+        2,
+        {
+            "(self.now(), value))": "[(self.now(), value)])",
+            "def keep(self, key, version)": "def keep(self, key, versions)",
+            "max(self.disk.get(key, NEVER), version)": "self.disk.get(key, []) + versions  # grows",
+            "self.store[key] = self.disk[key]": "self.store[key] = max(self.disk[key])",
+        },
+    ),
+    "a retry goes into the outbox again": Slip(
+        5,
+        {
+            "for i in range(TOKENS))\n": OUTBOX,
+            "await self.ask(W, self.keep, key, (self.now(), value))": POSTS,
+        },
+    ),
+    "each backup has the earlier ones": Slip(
+        5, {"self.disk[key] = max(": f"{BACKS_UP}\n        self.disk[key] = max("}
+    ),
+    "a context keeps its path": Slip(
+        6,
+        {
+            "NOTHING: tuple = ({}, [])": 'NOTHING: tuple = ({}, [], "")',
+            "(clock, dots), (node": "(clock, dots, _), (node",
+            "dots_a), (clock_b, dots_b)": "dots_a, path_a), (clock_b, dots_b, path_b)",
+            "return clock, dots\n": "return clock, dots, path_a + path_b  # grows\n",
+            "({}, [dot]))": "({}, [dot], self.me))",
+        },
+    ),
+    "rumors pile up": Slip(
+        7,
+        {
+            "last went up\n": "last went up\n        self.rumors = []\n",
+            "] += 1\n": "] += 1\n            self.rumors.append((self.me, self.beats[self.me]))\n",
+            "self.hear, self.beats)": "self.hear, self.rumors)",
+            "hear(self, beats)": "hear(self, rumors)",
+            "for node, beat in beats.items()": "self.rumors.extend(rumors)  # grows\n"
+            "        for node, beat in rumors",
+        },
+    ),
+    "news starts more gossip": Slip(7, {HEARD: f"{HEARD}                self.spawn(self.gossip)  # grows\n"}),
+    "a list of debts takes itself": Slip(
+        8,
+        {
+            "= set(replicas)": "= list(replicas)",
+            "if peer in owed:": "owed += [node for node in owed if not self.alive(node)]  # grows\n"
+            "            if peer in owed:",
+        },
+    ),
+    "gossip answers each answer": Slip(
+        8, {HEARD: f"{HEARD}        self.send(self.caller, self.hear, self.beats)  # grows\n"}
+    ),
+    "a repair quotes what it was told": Slip(
+        9,
+        {
+            "keys we share\n": "keys we share\n        self.told = {}\n",
+            "hashes(self, path):": "hashes(self, path, told):\n"
+            "        self.told[self.caller] = repr(told)  # grows",
+            "self.hashes, path)": "self.hashes, path, self.told)",
+        },
+    ),
+}
+"""These were written without a look at kvlab's code or the files above. kvlab was then fixed with them."""

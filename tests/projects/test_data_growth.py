@@ -18,7 +18,7 @@ from kvlab.course.engine.run_checks import PartRunner
 from kvlab.course.mydb.step import mydb
 from kvlab.course.verdict import CheckOutcome
 from tests.mydb.edits import edited
-from tests.projects.runaway_slips import TUNED_ON, UNSEEN, growing_lines
+from tests.projects.runaway_slips import FIRST_TRIAL, TUNED_ON, growing_lines
 
 SITE = Site(7, "`dots`")
 
@@ -172,7 +172,7 @@ NAMED = {
 @pytest.mark.usefixtures("small_budget")
 @pytest.mark.parametrize("name", NAMED)
 def test_verdict_names_the_milestone_the_value_and_the_line(name, tmp_path):
-    slip = (TUNED_ON | UNSEEN)[name]
+    slip = (TUNED_ON | FIRST_TRIAL)[name]
     result = first_failure(slip.step, file := slip.file_in(tmp_path))
     (line,) = growing_lines(file)
     found = result.failure.counterexample
@@ -184,7 +184,7 @@ def test_verdict_names_the_milestone_the_value_and_the_line(name, tmp_path):
 @pytest.mark.long
 @pytest.mark.usefixtures("small_budget")
 def test_message_that_nests_is_named_at_the_line_that_sends_it(tmp_path):
-    failure = first_failure(7, UNSEEN["gossip nests the peer's tables"].file_in(tmp_path)).failure
+    failure = first_failure(7, FIRST_TRIAL["gossip nests the peer's tables"].file_in(tmp_path)).failure
     assert failure.got.startswith("the message to `hear_tables` has grown")
     assert failure.code.startswith("self.send(peer, self.hear_tables")
 
