@@ -17,8 +17,9 @@ from kvlab.course.engine.growth_sites import MEASURE, add_growth_sites
 from kvlab.course.engine.run_checks import PartRunner
 from kvlab.course.mydb.step import mydb
 from kvlab.course.verdict import CheckOutcome
+from kvlab.explain.no_steps import TOO_COSTLY
 from tests.mydb.edits import edited
-from tests.projects.runaway_slips import FIRST_TRIAL, TUNED_ON, growing_lines
+from tests.projects.runaway_slips import FIRST_TRIAL, SECOND_TRIAL, TUNED_ON, growing_lines
 
 SITE = Site(7, "`dots`")
 
@@ -236,3 +237,16 @@ WASTEFUL = {
 def test_wasteful_file_passes(name, tmp_path):
     edits = {KEEPS_ALL: f"{KEEPS_ALL}        {WASTEFUL[name]}\n"}
     assert first_failure(2, edited(2, edits, tmp_path)) is None
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("is_random", [False, True])
+def test_flood_keeps_its_scenario_but_is_neither_shrunk_nor_traced(is_random, tmp_path, monkeypatch):
+    monkeypatch.setattr("kvlab.design.tasks.BUSY_MAX", 50)
+    monkeypatch.setattr("kvlab.course.engine.fuzz_checks.find_counterexample", None)
+    runner = PartRunner(mydb(2), SECOND_TRIAL["`run` starts itself"].file_in(tmp_path), seed=1)
+    parts = [part for part in mydb(2).check_parts() if ("fuzzer" in part.check) == is_random]
+    failure = next(one for one in map(runner.explained, parts) if not one.passed).failure
+    assert failure.got.startswith("a flood")
+    assert failure.scenario
+    assert (failure.counterexample.no_steps, failure.counterexample.calls) == (TOO_COSTLY, ())

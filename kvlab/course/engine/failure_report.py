@@ -10,13 +10,14 @@ from msgspec.structs import replace
 from kvlab import stages
 from kvlab.config import ClusterConfig
 from kvlab.course.engine.broken_rule import with_broken_rule
-from kvlab.course.engine.harness import AS_WRITTEN, CALM, CheckFailed, CheckRun
+from kvlab.course.engine.harness import AS_WRITTEN, CALM, CheckFailed, CheckRun, is_a_flood
 from kvlab.course.engine.step_budget import METER
 from kvlab.course.engine.suite import CheckSuite
 from kvlab.course.verdict import CallLogKind, CheckOutcome, Failure
 from kvlab.design.loader import WARNINGS
 from kvlab.explain import violation as v
 from kvlab.explain.counterexample import Counterexample, Note, NoteKind
+from kvlab.explain.no_steps import TOO_COSTLY
 from kvlab.explain.pipeline import counterexample_of, unexplained
 from kvlab.explain.text.violations import words_for
 from kvlab.script.commands import Command, Get, Put, Say, StartCluster, Wait
@@ -123,7 +124,9 @@ def _counterexample(
 ) -> Counterexample:
     """Return a failure's counterexample. With `explains`, replay its `commands` to find the faulty code."""
     found = failure.counterexample or unexplained(failure.violation, piece)
-    if explains and failure.replays and failure.outcome not in (CheckOutcome.TO_DO, CheckOutcome.OURS):
+    if is_a_flood(failure.violation):
+        found = replace(found, no_steps=TOO_COSTLY)
+    elif explains and failure.replays and failure.outcome not in (CheckOutcome.TO_DO, CheckOutcome.OURS):
         config = failure.config or check_run.config
         every = enumerate((StartCluster.of(config), *commands), 1)
         scenario = Scenario("check", tuple(Line(number, str(one), one) for number, one in every))

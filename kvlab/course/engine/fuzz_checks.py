@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from kvlab import stages
 from kvlab.config import ClusterConfig
-from kvlab.course.engine.harness import CheckFailed, CheckRun, crashed
+from kvlab.course.engine.harness import CheckFailed, CheckRun, crashed, is_a_flood
 from kvlab.course.engine.requirements import CheckSpec
 from kvlab.course.engine.step_budget import METER, RanAway
 from kvlab.course.verdict import CheckOutcome
@@ -61,6 +61,8 @@ def fuzz(
                 METER.blame_a_runaway()
             if isinstance(METER.error, RanAway):  # to confirm that would take as long again
                 raise _failure_of(run) if run.failed else crashed(METER.error, "a random run", ())
+            if run.failed and is_a_flood(run.violation):
+                raise _failure_of(run)
             if run.failed or run.kind is Kind.OURS or METER.error:
                 failure = _shrunk_failure(check_run, run, work=0)
                 if METER.error is None:  # an endless loop's line says it all

@@ -87,6 +87,14 @@ class CheckFailed(Exception):
         """Returns the same failure in a small run. That takes seconds."""
 
 
+def is_a_flood(violation: v.Violation) -> bool:
+    """Return whether a node was stopped for too many messages or tasks.
+
+    Such a run has thousands of steps, so shrinking or tracing it takes many times as long as the check.
+    """
+    return isinstance(violation, v.Crash) and violation.error.startswith("a flood:")
+
+
 def crashed(error: PieceError | events.NodeFault, story: str, lines: Sequence[Command]) -> CheckFailed:
     """Return the CheckFailed for an error in the reader's code. Its outcome is TO_DO for an unwritten method.
 
