@@ -250,3 +250,20 @@ def test_flood_keeps_its_scenario_but_is_neither_shrunk_nor_traced(is_random, tm
     assert failure.got.startswith("a flood")
     assert failure.scenario
     assert (failure.counterexample.no_steps, failure.counterexample.calls) == (TOO_COSTLY, ())
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(("task", "is_named"), [("self.run", True), ("self.get, ''", False)])
+def test_flood_names_the_line_whose_tasks_pile_up_but_not_tasks_that_end(
+    task, is_named, tmp_path, monkeypatch
+):
+    monkeypatch.setattr("kvlab.design.tasks.BUSY_MAX", 1000)
+    spawns = f"for _ in range({1 if is_named else 2000}):\n                self.spawn({task})  # grows"
+    file = edited(
+        2,
+        {"sleep(1000)\n": f"sleep(1000)\n            {spawns}\n                await self.sleep(0)\n"},
+        tmp_path,
+    )
+    said = first_failure(2, file).failure.got
+    assert said.startswith("a flood")
+    assert (f"In line {growing_lines(file)[0]}, you start" in said) == is_named

@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import asyncio
+from collections import Counter, defaultdict
+from collections.abc import Callable, Sequence, Sized
 from contextlib import AbstractContextManager, nullcontext
 from functools import cached_property
 from pathlib import Path
 from types import ModuleType
+from typing import Any
 from weakref import WeakKeyDictionary
 
 from kvlab.config import ClusterConfig
@@ -19,18 +22,50 @@ from kvlab.design.rpc import Invoke
 from kvlab.design.tasks import Tasks, line_in
 from kvlab.env import Work
 from kvlab.messages import Decided, Frame, NodeId, Write
+from kvlab.usercode.host import OwnHost
 
 _GROWTH: WeakKeyDictionary[asyncio.AbstractEventLoop, GrowthMeter] = WeakKeyDictionary()
 """The meter of each cluster, by its event loop. A node that restarts finds its data and that meter again."""
 
+MANY_TASKS = 100
+"""The unfinished tasks of one method on one node, from which the report of a flood names them."""
+
 
 class _CountedTasks(Tasks):
+    def __init__(self, host: OwnHost, save: Callable[[], object], marks: list[Sized]) -> None:
+        """Start with no tasks."""
+        super().__init__(host, save, marks)
+        self._unfinished: Counter[str] = Counter()
+        self._spawning_lines: defaultdict[str, Counter[int]] = defaultdict(Counter)
+
+    def spawn(self, function: Callable[..., Any], args: Sequence[object]) -> None:
+        """Start a background task, and note the line that starts it."""
+        super().spawn(function, args)
+        self._spawning_lines[_name_of(function)][self.line()] += 1
+
+    async def _alone(self, function: Callable[..., Any], args: Sequence[object]) -> None:
+        """Run a background task, and count it until it ends."""
+        self._unfinished[_name_of(function)] += 1
+        try:
+            await super()._alone(function, args)
+        finally:
+            self._unfinished[_name_of(function)] -= 1
+
     def advice_on_a_flood(self) -> str:
-        """Name a list that keeps getting the same items, if there is one. The node may be sending it."""
+        """Name a list that keeps getting the same items, or tasks that pile up. They may cause the flood."""
         growth = METER.growth.repeating()
-        if growth is None or not growth.line:
-            return super().advice_on_a_flood()
-        return f"In line {growth.line}, {growth.text}"
+        if growth is not None and growth.line:
+            return f"In line {growth.line}, {growth.text}"
+        for name, count in self._unfinished.most_common(1):
+            if count >= MANY_TASKS:
+                ((line, _),) = self._spawning_lines[name].most_common(1)
+                return f"In line {line}, you start `{name}` again and again. {count:,} are running."
+        return super().advice_on_a_flood()
+
+
+def _name_of(function: Callable[..., Any]) -> str:
+    """Return the name of a task's method. A `partial` has none."""
+    return getattr(function, "__name__", "a task")
 
 
 class _MeasuringPacker(Packer):
