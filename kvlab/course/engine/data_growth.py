@@ -53,14 +53,16 @@ SAMPLE_ITEMS = 10_000
 class Unit(Enum):
     """What a value's length counts."""
 
-    ITEMS = "items", 10, 0
-    ROWS = "entries", 100, 0
-    CHARACTERS = "characters", 1, 1
-    BYTES = "bytes", 1, 2
+    ITEMS = "items", 10, 10, 0
+    ROWS = "entries", 100, ROW_WORK_BYTES, 0
+    CHARACTERS = "characters", 1, 1, 1
+    BYTES = "bytes", 1, PACKED_WORK_BYTES, 2
 
-    def __init__(self, word: str, bytes_each: int, rank: int) -> None:
+    def __init__(self, word: str, bytes_each: int, work_each: int, rank: int) -> None:
         """Lengths of one `rank` can be compared. A lower rank may make the higher ones grow."""
         self.word, self.bytes_each, self.rank = word, bytes_each, rank
+        self.work_each = work_each
+        """What one of them counts against WORK_BYTES, in a value that runs away."""
 
 
 _UNITS: dict[type, Unit] = {
@@ -119,7 +121,7 @@ class GrowthMeter:
         """`count_waits` returns a running count of `await`s and messages. `on_runaway` must end the check."""
         self._count_waits, self._on_runaway = count_waits, on_runaway
         self._waits_at_start = count_waits()
-        self._histories: dict[Site, _History] = {}
+        self._histories: dict[tuple[int, str, bool], _History] = {}
         self._longest = {unit.rank: 0 for unit in Unit}
         self._written_bytes = 0
         self.work_bytes = 0
@@ -148,16 +150,20 @@ class GrowthMeter:
         """Return a sequence that keeps getting the same items, even if it's within its allowance."""
         return self._cause_among(lambda history: bool(history.repeated))
 
-    def _note(self, value: Any, fields: tuple[int, str, bool]) -> None:
-        """Add a value that isn't small to the history of its site, and charge it if it runs away."""
-        site, unit, length = Site(*fields), _UNITS[type(value)], len(value)
+    def _note(self, value: Any, site: tuple[int, str, bool]) -> None:
+        """Add a value that isn't small to the history of its site, and charge it if it runs away.
+
+        A loop that appends calls this millions of times, so it builds no object and avoids calls.
+        """
+        (_, _, is_in_place), unit, length = site, _UNITS[type(value)], len(value)
         if (history := self._histories.get(site)) is None or history.unit is not unit:
             history = self._histories[site] = _History(unit, first=length)
         waits, added = self._count_waits() - self._waits_at_start, length - history.largest
         if added > 0:
             history.largest = length
-            history.excess += max(0, length - self._longest[unit.rank])
-            self._longest[unit.rank] = max(length, self._longest[unit.rank])
+            if (excess := length - self._longest[unit.rank]) > 0:
+                history.excess += excess
+                self._longest[unit.rank] = length
         if length >= 2 * history.doubled_to:
             if waits != history.doubled_at_wait:
                 history.doublings += 1
@@ -166,28 +172,24 @@ class GrowthMeter:
         size = length * unit.bytes_each
         allowance = ALLOWANCE_BYTES + BYTES_PER_WAIT * waits + BYTES_PER_WRITTEN_BYTE * self._written_bytes
         if size > allowance and history.doublings >= DOUBLINGS:
-            self._runaway_bytes = max(size, self._runaway_bytes)
-            self.work_bytes += _work_per_length(unit) * (max(1, added) if site.is_in_place else length)
+            if size > self._runaway_bytes:
+                self._runaway_bytes = size
+            self.work_bytes += unit.work_each * ((added if added > 0 else 1) if is_in_place else length)
             if self.work_bytes > WORK_BYTES:
-                self._on_runaway(self.runaway() or _described(site, history))
+                self._on_runaway(self.runaway() or _described(Site(*site), history))
         if size > VALUE_BYTES_MAX:
-            self._on_runaway(_described(site, history))
+            self._on_runaway(_described(Site(*site), history))
 
     def _cause_among(self, fits: Callable[[_History], bool]) -> Growth | None:
         """Among the values that have doubled often and that fit, return the one that made the others grow."""
         grown = [
-            (site, history)
+            (Site(*site), history)
             for site, history in self._histories.items()
             if history.doublings >= DOUBLINGS and fits(history)
         ]
         if not grown:
             return None
         return _described(*min(grown, key=lambda one: (one[1].unit.rank, not one[0].line, -one[1].excess)))
-
-
-def _work_per_length(unit: Unit) -> int:
-    """Return what one item, entry, character or byte of a runaway value counts against WORK_BYTES."""
-    return {Unit.ROWS: ROW_WORK_BYTES, Unit.BYTES: PACKED_WORK_BYTES}.get(unit, unit.bytes_each)
 
 
 def _described(site: Site, history: _History) -> Growth:
