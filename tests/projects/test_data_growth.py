@@ -267,3 +267,12 @@ def test_flood_names_the_line_whose_tasks_pile_up_but_not_tasks_that_end(
     said = first_failure(2, file).failure.got
     assert said.startswith("a flood")
     assert (f"In line {growing_lines(file)[0]}, you start" in said) == is_named
+
+
+@pytest.mark.parametrize(("items", "is_blamed"), [(2**13, False), (2**15, True)])
+def test_list_of_repeats_is_blamed_as_soon_as_it_exceeds_its_allowance(items, is_blamed):
+    repeats, different = Cluster(), Cluster()
+    for length in (2**7, 2**8, 2**9, items):
+        repeats.after_a_wait(["n2"] * length)
+        different.after_a_wait([*range(length)])
+    assert (repeats.meter.runaway() is not None, different.meter.runaway()) == (is_blamed, None)

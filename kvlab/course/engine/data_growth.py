@@ -97,6 +97,7 @@ class _History:
     doubled_to: int = 0
     doubled_at_wait: int = -1
     doublings: int = -1  # the first length isn't one
+    has_run_away: bool = False
     excess: int = 0
     """By how much this site has beaten the cluster's longest values. A line that only copies gets none."""
     repeated: str = ""
@@ -140,9 +141,12 @@ class GrowthMeter:
         return value
 
     def runaway(self) -> Growth | None:
-        """Return a value that has run away for a while, or None. If several have, return their cause."""
+        """Return a value that has run away for a while, or None. If several have, return their cause.
+
+        If it's full of repeats, it needn't have run away for long.
+        """
         if self.work_bytes < BLAMED_WORK_BYTES:
-            return None
+            return self._cause_among(lambda history: history.has_run_away and bool(history.repeated))
         size = self._runaway_bytes // CONTAINED_SHARE
         return self._cause_among(lambda history: history.largest_bytes >= size)
 
@@ -172,6 +176,7 @@ class GrowthMeter:
         size = length * unit.bytes_each
         allowance = ALLOWANCE_BYTES + BYTES_PER_WAIT * waits + BYTES_PER_WRITTEN_BYTE * self._written_bytes
         if size > allowance and history.doublings >= DOUBLINGS:
+            history.has_run_away = True
             if size > self._runaway_bytes:
                 self._runaway_bytes = size
             self.work_bytes += unit.work_each * ((added if added > 0 else 1) if is_in_place else length)
