@@ -1,6 +1,9 @@
 """Data that multiplies gets a verdict with its line. Data that is only large or wasteful doesn't."""
 
 import ast
+import gc
+import sys
+import weakref
 
 import pytest
 
@@ -17,6 +20,7 @@ from kvlab.course.engine.growth_sites import MEASURE, add_growth_sites
 from kvlab.course.engine.run_checks import PartRunner
 from kvlab.course.mydb.step import mydb
 from kvlab.course.verdict import CheckOutcome
+from kvlab.design.disk.serialize import MODULE
 from kvlab.explain.no_steps import TOO_COSTLY
 from tests.mydb.edits import edited
 from tests.projects.runaway_slips import FIRST_TRIAL, SECOND_TRIAL, TUNED_ON, growing_lines
@@ -276,3 +280,18 @@ def test_list_of_repeats_is_blamed_as_soon_as_it_exceeds_its_allowance(items, is
         repeats.after_a_wait(["n2"] * length)
         different.after_a_wait([*range(length)])
     assert (repeats.meter.runaway() is not None, different.meter.runaway()) == (is_blamed, None)
+
+
+@pytest.mark.long
+@pytest.mark.usefixtures("small_budget")
+def test_cluster_that_ran_away_is_freed_before_the_next_part(tmp_path):
+    runner = PartRunner(mydb(7), FIRST_TRIAL["gossip nests the peer's tables"].file_in(tmp_path), seed=1)
+    first, second, *_ = mydb(7).check_parts()
+    gc.disable()
+    try:
+        assert not runner.run(first).passed
+        node_class = weakref.ref(sys.modules[MODULE].Dynamo)
+        runner.run(second)
+        assert node_class() is None
+    finally:
+        gc.enable()

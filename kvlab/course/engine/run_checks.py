@@ -6,7 +6,9 @@ Invariant: an outcome depends only on the suite, the file and the seed. If the d
 
 from __future__ import annotations
 
+import gc
 import io
+import sys
 import time
 from collections.abc import Collection, Iterator
 from contextlib import redirect_stderr, redirect_stdout
@@ -25,6 +27,7 @@ from kvlab.course.engine.requirements import CheckSpec
 from kvlab.course.engine.step_budget import METER, RanAway, run_counted
 from kvlab.course.engine.suite import CheckSuite
 from kvlab.course.verdict import Check, CheckOutcome
+from kvlab.design.disk.serialize import MODULE
 from kvlab.design.loader import of_node
 from kvlab.errors import UserError
 from kvlab.explain import violation as v
@@ -109,6 +112,8 @@ class PartRunner:
         """Run one part of a check, and return its result. `explained` can then shrink and trace a failure."""
         began = time.perf_counter()
         check_run = self._check_run = self._new_check_run()
+        if METER.growth.work_bytes:
+            _free_the_last_cluster()
         METER.begin(str(self._piece.absolute()), self._suite.steps)
         METER.reset_profile()
         failure = self._catch_failure(part, check_run)
@@ -200,6 +205,12 @@ def cluster_of(suite: CheckSuite, piece: Path, seed: int) -> ClusterConfig:
     stage = replace(suite.stage_to_check(declared, path), host="project")
     start = StartCluster(stage, suite.cluster_settings)
     return checked(start.config(FIXED_SEED if suite.has_fixed_seed else seed))
+
+
+def _free_the_last_cluster() -> None:
+    """Free its data now. Python would do that late, and two clusters that ran away can fill the memory."""
+    sys.modules.pop(MODULE, None)  # this is the file of one of its nodes
+    gc.collect()
 
 
 def _ran_away(error: RanAway, before: CheckFailed | None) -> CheckFailed:
