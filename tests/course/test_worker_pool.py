@@ -4,11 +4,15 @@ import os
 import select
 import signal
 import threading
+from contextlib import closing
 from pathlib import Path
 
 import pytest
 
 from kvlab.course.catalog import find_exercise
+from kvlab.course.engine.part_executor import Executor
+from kvlab.course.engine.run_checks import PartRunner
+from kvlab.course.engine.worker_pool import WorkerPool
 from kvlab.course.mydb.step import mydb
 from kvlab.course.runner.child_process import GraderProcess, check_piece
 from kvlab.course.runner.job import CheckOptions
@@ -16,6 +20,7 @@ from tests.course.verdicts import EACH_CHECK, timeless
 from tests.helpers.seeds import sample
 from tests.mydb.edits import edited
 from tests.projects.alone import ALONE
+from tests.projects.runaway_slips import SECOND_TRIAL
 
 pytestmark = pytest.mark.processes
 
@@ -107,3 +112,20 @@ def children_of(pid):
             continue
         if int(parent) == pid:
             yield int(stat.parent.name)
+
+
+@pytest.mark.skipif(not hasattr(os, "pidfd_open"), reason="it looks at Linux's list of processes")
+@pytest.mark.parametrize(
+    ("slip", "keep_going", "workers"), [(True, False, 1), (True, True, 2), (False, False, 2)]
+)
+def test_other_workers_stop_when_the_data_of_the_next_part_runs_away(
+    slip, keep_going, workers, tmp_path, monkeypatch
+):
+    monkeypatch.setattr("kvlab.course.engine.part_executor.NEWS_S", 0)
+    monkeypatch.setattr("kvlab.course.engine.data_growth.WORK_BYTES", 8_000_000)
+    piece = edited(7, SECOND_TRIAL["rumors pile up"].edits if slip else {}, tmp_path)
+    local = Executor(PartRunner(mydb(7), piece, seed=1), verify=lambda: None)
+    before = {*children_of(os.getpid())}
+    with closing(WorkerPool(local, 2, keep_going=keep_going, current="")) as pool:
+        assert pool.result(mydb(7).check_parts()[:1], lambda: None).passed != slip
+        assert len({*children_of(os.getpid())} - before) == workers

@@ -22,6 +22,8 @@ class Activity(msgspec.Struct, frozen=True):
     runs: int = 0
     hotspot: Hotspot | None = None
     seconds: float = 0
+    runs_away: bool = False
+    """The design's data is multiplying, so this part will probably fail."""
 
 
 class Executor:
@@ -59,9 +61,8 @@ class Executor:
             nonlocal told_at
             if time.monotonic() - told_at >= NEWS_S:
                 told_at = time.monotonic()
-                on_activity(
-                    Activity(min(self.runner.random_runs, part.runs), METER.hotspot(), told_at - began)
-                )
+                runs, runs_away = min(self.runner.random_runs, part.runs), METER.growth.runaway() is not None
+                on_activity(Activity(runs, METER.hotspot(), told_at - began, runs_away))
 
         with METER.pulsing(report_if_due):
             result = self.runner.run(part)

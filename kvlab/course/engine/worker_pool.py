@@ -49,6 +49,7 @@ class WorkerPool(Executor):
         """Wait only for the part `wanted[0]`, and return its result. Idle workers start on the others.
 
         If its worker has died, or there are none, run it here. `on_news` is called on progress.
+        If its data runs away, later parts probably won't count, and each would take as long. So they stop.
         """
         part = wanted[0]
         while part.name not in self.results:
@@ -56,6 +57,8 @@ class WorkerPool(Executor):
             if not self._workers or (part in self._given and self._given[part] not in self._workers):
                 return super().result(wanted, on_news)
             self._receive()
+            if self.activities.get(part.name, Activity()).runs_away:
+                self._kill_others(self._given.get(part))
             on_news()
         return self.results[part.name]
 
@@ -65,9 +68,7 @@ class WorkerPool(Executor):
         If that worker is gone, do it here. Kill the other workers, unless the checks go on after a failure.
         """
         worker = self._given.get(part)
-        if not self._keep_going:
-            for other in [one for one in self._workers if one is not worker]:
-                self._kill_worker(other)
+        self._kill_others(worker)
         while worker in self._workers and worker.part is not None:
             self._receive()
         if worker in self._workers:
@@ -119,6 +120,12 @@ class WorkerPool(Executor):
                 self.activities[part.name] = news
             else:
                 self.results[part.name], worker.part = news, None
+
+    def _kill_others(self, worker: _Worker | None) -> None:
+        """Kill all workers but this one, unless the checks go on after a failure."""
+        if not self._keep_going:
+            for other in [one for one in self._workers if one is not worker]:
+                self._kill_worker(other)
 
     def _kill_worker(self, worker: _Worker) -> None:
         """Kill a worker's process, wait for it to end, and remove it from the pool."""
