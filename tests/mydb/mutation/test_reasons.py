@@ -175,6 +175,12 @@ def test_condition_comes_before_the_end_of_the_write_that_it_decides(tmp_path):
     assert reason.index("but only with the change") < reason.index("`put` ends with")
 
 
+def test_refusal_comes_before_the_store_that_it_leaves_empty(tmp_path):
+    change = "len(servers) < need", "len(servers) <= need"
+    *_, write, store = reason_of(tmp_path, "what_a_refused_write_leaves", *change)
+    assert ("`put` ends with the `Failed`" in write, "n5 has nothing" in store) == (True, True)
+
+
 def test_loop_that_ends_early_is_compared_in_the_same_turn(tmp_path):
     loop = """\
         for turn in range(3):

@@ -105,7 +105,8 @@ def _stores(runs: Comparison, nodes: Sequence[str]) -> Iterator[str]:
     is_stored_later = any(
         run.part_of(one.step) > run.part_of(run.requests[-1].steps[0]) for run, one in answering_lines(runs)
     )
-    yield from [write, fork, *stored] if is_stored_later else [fork, *stored, write]
+    is_never_stored = not (changed[node] or usual[node])
+    yield from [write, fork, *stored] if is_stored_later or is_never_stored else [fork, *stored, write]
     if len(nodes) > 1:
         yield both(_holders(changed), _holders(usual))
 
