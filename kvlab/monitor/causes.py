@@ -1,24 +1,30 @@
 """Find the faults that can have caused an anomaly. Any other fault neither explains nor excuses it.
 
 A fault is ruled out if it has struck only servers that have nothing to do with the key, or if the servers
-had recovered from it before the missed write began.
+had recovered from it before the missed write began. A wrong clock must also have been able to reverse the
+order of the two writes.
 Invariant: when in doubt, a fault stays. A needless one excuses a wrong file, but a missing one accuses a
 right file.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Sequence, Set
 from math import inf
 from typing import NamedTuple
 
 from kvlab import stages
 from kvlab.check.history import Operation, sources_of
-from kvlab.facts.stale_replicas import replicas_of, values_on
+from kvlab.copies import Version
+from kvlab.errors import Outcome
+from kvlab.facts.stale_replicas import copies_of, replicas_of, values_on
+from kvlab.messages import NodeId
 from kvlab.monitor.fault_log import DATA_LOSS, TIMEOUT, FaultLog, Incident
 from kvlab.monitor.key_history import KeyHistory, LostDisk
 from kvlab.promises import Fault
 from kvlab.trace.cluster_state import Model
+from kvlab.trace.events import PREVIEW, Removed, Stored
+from kvlab.trace.operation import TracedOperation
 
 LOST_DISKS = (Fault.AMNESIA, Fault.BACKUP)
 _ONGOING = (
@@ -88,10 +94,10 @@ class CauseFinder(NamedTuple):
         for incident, ended_ms in log.ended_ms.items():
             if ended_ms + incident.size_ms < since_ms:
                 continue
-            if incident.fault == Fault.SKEW and not self._may_use_timeouts(has_replicas=bool(replicas)):
-                is_a_cause = incident.touches(servers) and self._reorders(incident, ended_ms)
+            if incident.fault == Fault.SKEW:
+                is_a_cause = self._is_a_cause(incident, log, servers, has_replicas=bool(replicas))
             else:
-                is_a_cause = incident.fault == Fault.SKEW or incident.touches(servers)
+                is_a_cause = incident.touches(servers)
             if is_a_cause:
                 yield incident, ended_ms
 
@@ -110,15 +116,78 @@ class CauseFinder(NamedTuple):
         stage = stages.find(self.model.config.stage)
         return stage.calls and (stage.watches or not has_replicas)
 
-    def _reorders(self, skew: Incident, ended_ms: float) -> bool:
-        """Return whether this clock, with one that is as wrong, can make an older write look newer."""
-        missed, read = self.missed, self.read
-        if ended_ms + skew.size_ms < missed.start_ms:
+    def _is_a_cause(self, skew: Incident, log: FaultLog, servers: Set[NodeId], *, has_replicas: bool) -> bool:
+        """Return whether this wrong clock can have made the read miss the write."""
+        if self._may_use_timeouts(has_replicas=has_replicas):
+            is_later = self.missed.outcome is Outcome.OK and log.began_ms[skew] > self.missed.end_ms
+            return not (is_later and self.was_never_stored())
+        if not skew.touches(servers) or log.ended_ms[skew] + skew.size_ms < self.missed.start_ms:
             return False
+        if any(write.mortal for write in self.writes):
+            return True
+        read = self.read
         found = [write for value in read.found or (None,) for write in sources_of(value, read, self.writes)]
-        return any(write.mortal for write in self.writes) or any(
-            not write.before(missed) or missed.start_ms - write.end_ms <= 2 * skew.size_ms for write in found
+        return not self._has_later_timestamp() and any(self._reorders(skew, log, one) for one in found)
+
+    def _reorders(self, skew: Incident, log: FaultLog, found: Operation) -> bool:
+        """Return whether this clock, with one that is as wrong, can make the found write look newer."""
+        missed, node, ended_ms = self.missed, skew.places[0][0], log.ended_ms[skew]
+        misdated = found if skew.is_fast else missed
+        if misdated.outcome is Outcome.OK and log.began_ms[skew] > misdated.end_ms:
+            return False
+        if not skew.is_fast and ended_ms < missed.start_ms:
+            return False
+        if not found.before(missed):
+            return True
+        if missed.start_ms - found.end_ms > 2 * skew.size_ms:
+            return False
+        # A design may take the time on its coordinator, or on a replica.
+        is_steady = log.began_last_ms[skew] <= found.start_ms and ended_ms >= missed.end_ms
+        stored_on = self._stored_on(missed)
+        as_coordinator = misdated.via == node and not (is_steady and found.via == missed.via)
+        is_harmless_replica = is_steady and skew.is_fast and node in stored_on
+        as_replica = node in replicas_of(self.model, missed.key) and not is_harmless_replica
+        return as_coordinator or as_replica or stored_on.isdisjoint(self._stored_on(found))
+
+    def _has_later_timestamp(self) -> bool:
+        """Return whether we have seen both timestamps, and the missed write's is the later one."""
+        traced = self._traced(self.missed)
+        events = () if traced is None else traced.events
+        own = [one.copy for one in events if isinstance(one, Stored | Removed) and one.key == self.read.key]
+        own_ms = [
+            one.timestamp_ms for one in own if isinstance(one, Version) and one.value == self.missed.value
+        ]
+        if not own_ms:
+            return False
+        found = [
+            one.copy for one in copies_of(self.model, self.read.key).stored if one.values == self.read.found
+        ]
+        return max((one.timestamp_ms for one in found if isinstance(one, Version)), default=inf) < min(own_ms)
+
+    def _traced(self, write: Operation) -> TracedOperation | None:
+        return self.model.operations.get(self.history.details_of(write).op)
+
+    def _stored_on(self, write: Operation) -> set[NodeId]:
+        traced = self._traced(write)
+        return set() if traced is None else set(traced.stored_on())
+
+    def was_never_stored(self) -> bool:
+        """Return whether no server has put the missed value into its store, as far as events tell."""
+        value, key, traced = self.missed.value, self.read.key, self._traced(self.missed)
+        if value is None or traced is None or traced.cut or traced.stored_on():
+            return False
+        return all(
+            one.known and value[:PREVIEW] not in one.values for one in copies_of(self.model, key).stored
         )
+
+    def lost_memories(self) -> tuple[str, ...]:
+        """Return the faults that a dead server adds if it had the key only in its memory."""
+        nodes = self.model.nodes
+        dead = [node for node in self.history.keepers if node in nodes and nodes[node].state == "down"]
+        if self.model.config.durable or not dead:
+            return ()
+        count = len(dead) + sum(map(self._is_unrepaired, self.history.lost_disks))
+        return (Fault.AMNESIA, DATA_LOSS) if count > 1 else (Fault.AMNESIA,)
 
     def _is_unrepaired(self, disk: LostDisk) -> bool:
         stage = stages.find(self.model.config.stage)

@@ -19,6 +19,12 @@ from kvlab.trace.events import Excuse
 RECOVERY_MS = 30_000
 """How long a store may take to recover after the last fault, as in the fuzzer."""
 
+TEMPORARY = ("ongoing", "recovery")
+"""The excuses that end when the servers have recovered."""
+BY_FAULTS = ("fault", *TEMPORARY)
+NEVER_STORED = "never stored"
+"""The detail of "recovery" if no server has stored the write, so none can catch up from another one."""
+
 
 class Contract(msgspec.Struct, frozen=True):
     promises: tuple[Promised, ...]

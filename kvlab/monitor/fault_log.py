@@ -49,6 +49,8 @@ class Incident(NamedTuple):
     """One server, the two ends of a cable, or the sides of a cut. (): the whole cluster."""
     size_ms: float = 0.0
     """How wrong the clock is, or how late the messages. The fault has effects for that long after its end."""
+    is_fast: bool = False
+    """Whether a wrong clock is ahead."""
 
     def touches(self, servers: Set[NodeId]) -> bool:
         """Return whether it has struck one of these servers, or the network between two of them."""
@@ -62,6 +64,9 @@ class FaultLog:
     def __init__(self, model: Model) -> None:
         self.ended_ms: dict[Incident, float] = {}
         """When each incident ended last, or infinity while it lasts. The one that began last comes last."""
+        self.began_ms: dict[Incident, float] = {}
+        """When each lasting incident began for the first time."""
+        self.began_last_ms: dict[Incident, float] = {}
         self._model = model
         self._held: list[Incident] = []
         self._is_overloaded = False  # at the last sample
@@ -109,6 +114,8 @@ class FaultLog:
         for incident in lasting:
             if self.ended_ms.get(incident) != inf:
                 self.note(incident, inf)
+                self.began_ms.setdefault(incident, at_ms)
+                self.began_last_ms[incident] = at_ms
 
     def _lasting(self) -> Iterator[Incident]:
         model = self._model
@@ -127,7 +134,7 @@ class FaultLog:
             if node.state == "paused":
                 yield at_server(Fault.PAUSE, name)
             if node.skew_ms:
-                yield Incident(Fault.SKEW, ((name,),), abs(node.skew_ms))
+                yield Incident(Fault.SKEW, ((name,),), abs(node.skew_ms), node.skew_ms > 0)
 
 
 def at_server(fault: str, node: NodeId) -> Incident:

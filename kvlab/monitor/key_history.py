@@ -9,6 +9,7 @@ from typing import NamedTuple
 from kvlab.check.history import Operation
 from kvlab.errors import Outcome
 from kvlab.messages import NodeId, OpId
+from kvlab.monitor.contract import Ruling
 from kvlab.monitor.fault_log import DATA_LOSS
 from kvlab.monitor.read_order import ReadOrder
 from kvlab.script.client import Begun
@@ -55,6 +56,8 @@ class KeyHistory:
         self.keepers: set[NodeId] = set()
         """Those that have, or may have, saved something about the key."""
         self.lost_disks: list[LostDisk] = []
+        self.broken: tuple[Operation, tuple[str, ...], Ruling] | None = None
+        """The last write whose miss has broken a promise, the guarantees against that, and the verdict."""
         self._has_overlap = False  # the last acknowledged write was concurrent with the one before
         self._current: set[bytes] = set()  # the acknowledged values that no acknowledged write has replaced
 

@@ -1,14 +1,16 @@
 """Overwrites: find the acknowledged write that another client has replaced without having seen it.
 
 That is a lost update. A store without contexts may do it, so no checker of `check/` objects.
+Nor does one if an earlier write without an ok wins over an acknowledged one.
 """
 
 from __future__ import annotations
 
 import re
-from typing import NamedTuple
+from collections.abc import Sequence
+from typing import Literal, NamedTuple, TypeAlias
 
-from kvlab.check.history import Operation
+from kvlab.check.history import Operation, sources_of
 from kvlab.errors import Outcome
 from kvlab.facts.stale_replicas import copies_of
 from kvlab.messages import NodeId, OpId
@@ -16,6 +18,9 @@ from kvlab.trace.cluster_state import Model
 
 DEFAULT_CLIENT = "ann"
 """The client of a line without `as`."""
+
+Fate: TypeAlias = Literal["beaten", "out of reach", "unclear"]
+"""Why a read has found an earlier write: the servers prefer that, or it couldn't reach the later one."""
 
 
 class Overwrite(NamedTuple):
@@ -59,6 +64,40 @@ class Overwrites:
                 self._reported.add(name)
                 return Overwrite(write, winners[0])
         return None
+
+
+def writes_after(read: Operation, writes: Sequence[Operation]) -> list[Operation]:
+    """Return the writes that began when all that may have left the read's answer had ended."""
+    sources = [one for value in read.found or (None,) for one in sources_of(value, read, writes)]
+    if not sources or any(write.mortal for write in writes):
+        return []
+    ended_ms = max(source.end_ms for source in sources)
+    return [write for write in writes if write.start_ms > ended_ms]
+
+
+def last_acknowledged(writes: Sequence[Operation], read: Operation) -> Operation | None:
+    """Return the last of these writes that had its ok when the read began."""
+    return max((one for one in writes if one.before(read)), key=lambda one: one.start_ms, default=None)
+
+
+def fate_of(write: Operation, op: OpId, read: Operation, model: Model) -> Fate:
+    """Return why the read has found an earlier write than this one. No disk may have been lost since."""
+    copies, traced = copies_of(model, read.key), model.operations.get(op)
+    values = () if write.value is None else (write.value,)
+    holders = {copy.node for copy in copies.stored if copy.values == values and not copy.nothing}
+    reachable = {node for node in model.side_of(NodeId(read.via)) if model.nodes[node].state == "up"}
+    stored_on = [] if traced is None else traced.stored_on()
+    has_given_way = any(
+        copy.node in stored_on and copy.values == read.found and not copy.nothing for copy in copies.stored
+    )
+    if holders and holders.isdisjoint(reachable):
+        return "beaten" if has_given_way else "out of reach"
+    if not all(copy.known for copy in copies.stored):
+        return "unclear"
+    if copies.version is None:  # only the store knows which of two copies it prefers
+        return "beaten" if has_given_way and not holders else "unclear"
+    may_have_died = not holders and not has_given_way and not reachable.issuperset(stored_on)
+    return "beaten" if copies.values == read.found and not may_have_died else "unclear"
 
 
 def _drops(write: Operation, earlier: Operation) -> bool:

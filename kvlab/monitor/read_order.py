@@ -37,6 +37,7 @@ class Conflict(NamedTuple):
 class ReadOrder:
     def __init__(self) -> None:
         self._zones: dict[tuple[float, bytes | None], Zone] = {}  # by the write's start and value
+        self._siblings: dict[bytes, float] = {}  # when a read first found each one that had no ok
 
     def conflict(self, read: Operation, writes: Sequence[Operation]) -> Conflict | None:
         """Return a write that has taken effect after all that the read has found, but before the read."""
@@ -63,6 +64,41 @@ class ReadOrder:
                 self._zones[_name(sources[0])] = Zone(min(first_ms, read.end_ms), max(last_ms, read.start_ms))
         while len(self._zones) > ZONES_MAX:
             del self._zones[next(iter(self._zones))]
+
+    def was_found(self, write: Operation, read: Operation) -> bool:
+        """Return whether another read had found this write when this read began."""
+        return _name(write) in self._zones and self._zones[_name(write)].first_ms < read.start_ms
+
+    def missing_sibling(self, read: Operation, writes: Sequence[Operation]) -> Operation | None:
+        """Return a write that another read has found. This one has neither it, nor any that replaces it."""
+        gone = [
+            one for one, at_ms in self._siblings.items() if at_ms < read.start_ms and one not in read.found
+        ]
+        if not gone or any(write.mortal for write in writes):
+            return None
+        replacing = [write for write in writes if write.value is None or write.value in read.found]
+        replaced: set[bytes] = set()
+        while replacing:
+            if any(write.replaces is None for write in replacing):
+                return None
+            more = {value for write in replacing for value in write.replaces or ()} - replaced
+            replaced |= more
+            replacing = [write for write in writes if write.value in more]
+        missing = (one for one in writes if one.value in gone and one.value not in replaced)
+        return next((one for one in missing if one.start_ms <= self._siblings[one.value or b""]), None)
+
+    def note_siblings(self, read: Operation, writes: Sequence[Operation], *, is_wrong: bool) -> None:
+        """Note the siblings that only this read vouches for. Unless it's wrong, what it lacks is replaced."""
+        if not is_wrong:
+            kept = self._siblings.items()
+            self._siblings = {
+                one: at_ms for one, at_ms in kept if one in read.found or at_ms >= read.start_ms
+            }
+        for write in writes:
+            if write.value is not None and write.value in read.found and not write.before(read):
+                self._siblings.setdefault(write.value, read.end_ms)
+        while len(self._siblings) > ZONES_MAX:
+            del self._siblings[next(iter(self._siblings))]
 
     def _conflict_with(
         self, source: Operation, read: Operation, writes: Sequence[Operation]

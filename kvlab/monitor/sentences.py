@@ -6,6 +6,7 @@ from collections.abc import Callable
 
 from kvlab import stages
 from kvlab.config import ClusterConfig
+from kvlab.monitor.contract import NEVER_STORED, TEMPORARY
 from kvlab.monitor.fault_log import DATA_LOSS
 from kvlab.promises import Fault
 from kvlab.trace.events import AnomalyFound
@@ -48,6 +49,11 @@ def is_wrong(anomaly: AnomalyFound) -> bool:
     return anomaly.kind != "overwritten" or not anomaly.excuse
 
 
+def is_undecided(anomaly: AnomalyFound) -> bool:
+    """Return whether the store still has time to recover, although no server has the write."""
+    return anomaly.excuse in TEMPORARY and (anomaly.is_lost or anomaly.detail == NEVER_STORED)
+
+
 def sign_of(anomaly: AnomalyFound) -> str:
     return "✗" if is_wrong(anomaly) else "!"
 
@@ -55,6 +61,8 @@ def sign_of(anomaly: AnomalyFound) -> str:
 def what_is_wrong(anomaly: AnomalyFound, name: Callable[[str], str], show: Callable[[bytes], str]) -> str:
     """Name the write that the answer disagrees with. This follows a sentence with the answer."""
     write = f"{name(anomaly.writer)}'s {'delete' if anomaly.value is None else show(anomaly.value)}"
+    if anomaly.kind == "overwritten" and anomaly.revived is not None:
+        return f"{write} got an ok, but lost to an earlier write."
     if anomaly.kind == "overwritten":
         return f"{write} got an ok, but {name(anomaly.by)} overwrote it without seeing it."
     if anomaly.kind == "went back":
@@ -77,6 +85,10 @@ def verdict(anomaly: AnomalyFound, config: ClusterConfig) -> str:
             return f"A promise would need {detail}."
         case "fault":
             return f"{store} makes no promise {AFTER.get(detail, 'here')}."
+        case "recovery" if detail == NEVER_STORED:
+            return "No server has it in its store so far."
+        case _ if is_undecided(anomaly):
+            return "It's too early to say if that breaks a promise."
         case "ongoing":
             return f"{store} may do that {DURING.get(detail, 'during a fault')}."
         case "recovery":

@@ -23,10 +23,19 @@ from kvlab.messages import NodeId, OpId
 from kvlab.monitor import fault_log
 from kvlab.monitor.anomalies import Anomaly, anomaly_of, may_be_revived, missed_write
 from kvlab.monitor.causes import CauseFinder
-from kvlab.monitor.contract import Contract, Ruling, Situation, declared_contract, verdict_of
+from kvlab.monitor.contract import (
+    BY_FAULTS,
+    NEVER_STORED,
+    TEMPORARY,
+    Contract,
+    Ruling,
+    Situation,
+    declared_contract,
+    verdict_of,
+)
 from kvlab.monitor.fault_log import DATA_LOSS, TIMEOUT, Incident, at_server
 from kvlab.monitor.key_history import AcknowledgedWrite, KeyHistory, LostDisk
-from kvlab.monitor.overwrites import Overwrites
+from kvlab.monitor.overwrites import Fate, Overwrites, fate_of, last_acknowledged, writes_after
 from kvlab.promises import BACK, LINEAR, LOST, OWN, SIBLINGS, Fault
 from kvlab.script.client import NOTHING, Begun, SeenValues
 from kvlab.script.commands import Command, Delete, Get, Put, Restart, Rot
@@ -233,13 +242,22 @@ class MonitoredSession(ScriptSession):
             writes = self._writes_for(read)
             if not _explain(writes, read):
                 return self._report_incomplete()
-            if finding := self._finding(read, writes, is_current=is_current):
-                if self._may_be_right(finding, history):
-                    return self._report_incomplete()
-            elif not is_current and self._may_be_wrong(read, writes):
-                return self._report_incomplete()
+            finding = self._finding(read, writes, is_current=is_current)
+            if finding:
+                is_in_doubt = self._may_be_right(finding, history)
             else:
+                is_in_doubt = not is_current and self._may_be_wrong(read, writes)
+            if self.world.stage.contexts and self.world.config.resolve == "siblings":
+                history.reads.note_siblings(read, writes, is_wrong=bool(finding) and not is_in_doubt)
+            if is_in_doubt:
+                return self._report_incomplete()
+            if not finding:
                 history.reads.note(read, writes)
+        if not finding and (later := self._later_writes(read, writes)):
+            fate = self._fate_of(later, read)
+            finding = self._passed_over(later, fate, read) or self._overwrite(read)
+            if not finding and fate == "unclear":
+                return self._report_incomplete()
         if finding := finding or self._overwrite(read):
             return self._report(finding, read, op, writes, r)
         return self.world.tell(e.ReadChecked(self.world.at_ms(), NodeId(read.via), op))
@@ -275,8 +293,42 @@ class MonitoredSession(ScriptSession):
             return Finding(anomaly, self._guarantees_against(anomaly, read, writes))
         conflict = history.reads.conflict(read, writes)
         if conflict is None or not (conflict.is_newer or self._is_linearizable):
-            return None
+            sibling = history.reads.missing_sibling(read, writes)
+            return None if sibling is None else Finding(Anomaly(sibling), (LINEAR,), "went back")
         return Finding(Anomaly(conflict.write), (LINEAR,), "went back" if conflict.was_found else "missed")
+
+    def _later_writes(self, read: Operation, writes: list[Operation]) -> list[Operation]:
+        """Return the writes that began after the answer's write had ended without an ok.
+
+        The checkers accept such an answer, because that write may take effect at any time.
+        """
+        if read.key not in self._overwrites or not self._keys[read.key].unknown:
+            return []
+        if self._is_linearizable and copies_of(self._model, read.key).version is None:
+            return []
+        return writes_after(read, writes)
+
+    def _fate_of(self, later: list[Operation], read: Operation) -> Fate | None:
+        """Return what has become of the last of these writes that got an ok, if any did."""
+        history = self._keys[read.key]
+        if (write := last_acknowledged(later, read)) is None:
+            return None
+        is_recent = self._is_real and read.end_ms <= write.end_ms + LATE_EVENTS_MS
+        may_be_erased = self.world.config.memory_bytes is not None or any(
+            disk.at_ms >= write.start_ms for disk in history.lost_disks
+        )
+        if is_recent or may_be_erased:
+            return "unclear"
+        return fate_of(write, history.details_of(write).op, read, self._model)
+
+    def _passed_over(self, later: list[Operation], fate: Fate | None, read: Operation) -> Finding | None:
+        """Return which of these later writes has lost to the answer, or was found by another read."""
+        if fate == "beaten" and (write := last_acknowledged(later, read)) is not None:
+            return Finding(Anomaly(write, b"".join(read.found)), (SIBLINGS,), "overwritten")
+        found = [write for write in later if self._keys[read.key].reads.was_found(write, read)]
+        if found and not self._is_linearizable:
+            return Finding(Anomaly(found[-1]), (LINEAR,), "went back")
+        return None
 
     def _overwrite(self, read: Operation) -> Finding | None:
         """If a store is linearizable, a write that comes later may replace any other."""
@@ -310,7 +362,8 @@ class MonitoredSession(ScriptSession):
         )
         write = history.details_of(missed)
         self._note_held()
-        causes = CauseFinder(self._model, history, read, missed, writes, recovery_ms).causes(self._faults)
+        finder = CauseFinder(self._model, history, read, missed, writes, recovery_ms)
+        causes = finder.causes(self._faults)
         is_calm = not causes.ongoing and causes.last_ms < now_ms - recovery_ms
         is_old = missed.end_ms < now_ms - recovery_ms
         is_lost = finding.kind == "overwritten"
@@ -325,13 +378,38 @@ class MonitoredSession(ScriptSession):
             is_settled=is_calm and (is_old or is_lost),
             breaks=finding.breaks,
         )
+        ruling = self._ruling(finding, situation, finder)
         self.world.tell(
             e.AnomalyFound(
                 now_ms, NodeId(read.via), op, read.key, missed.value and missed.value[: e.PREVIEW],
-                _client_of(missed), revived and revived[: e.PREVIEW], is_lost, *self._verdict(situation),
+                _client_of(missed), revived and revived[: e.PREVIEW], is_lost, *ruling,
                 finding.kind, finding.by,
             )
         )  # fmt: skip
+
+    def _ruling(self, finding: Finding, situation: Situation, finder: CauseFinder) -> Ruling:
+        """Return the contract's verdict, unless we know that its reason isn't the cause."""
+        ruling, history, missed = self._verdict(situation), finder.history, finder.missed
+        if finding.kind == "overwritten":
+            is_by_a_clock = finding.anomaly.revived is not None and Fault.SKEW in situation.faults
+            is_covered = any(
+                Fault.SKEW in (one.under or ()) for one in self._contract.promises if one.guarantee == LOST
+            )
+            if ruling.excuse == "no promise" and is_by_a_clock and not is_covered:
+                return Ruling("fault", Fault.SKEW)
+            return ruling
+        if not ruling.excuse:
+            history.broken = missed, situation.breaks, ruling
+        elif (
+            history.broken and history.broken[:2] == (missed, situation.breaks) and ruling.excuse in BY_FAULTS
+        ):
+            return history.broken[2]  # it was missed before this fault began
+        if ruling.excuse in TEMPORARY and situation.is_lost and (erased := finder.lost_memories()):
+            return self._verdict(replace(situation, faults=(*situation.faults, *erased)))
+        if ruling.excuse == "recovery" and not situation.is_lost and finder.was_never_stored():
+            is_recent = self._is_real and finder.read.end_ms <= missed.end_ms + LATE_EVENTS_MS
+            return ruling if is_recent else Ruling("recovery", NEVER_STORED)
+        return ruling
 
     def _verdict(self, situation: Situation) -> Ruling:
         """Under a load, most anomalies have the situation of the one before."""

@@ -40,6 +40,36 @@ class Read:
             values |= {value for op in self.writes if op.value in values for value in op.replaces or ()}
         return values
 
+    def ended_before(self, write):
+        """Return whether the clients of all that the read has found had their answers, with an ok or not."""
+        sources = self.sources if self.read.found else [op for op in self.writes if op.value is None]
+        return bool(sources) and all(source.end_ms < write.start_ms for source in sources)
+
+    def lacks_sibling(self, write):
+        """Return whether any earlier read has found this write, and nothing here can have replaced it."""
+        reads = [op for op in self.known if op.kind == "get" and is_ok(op) and op.end_ms < self.read.start_ms]
+        removers = [*self.sources, *(op for op in self.writes if op.value is None)]
+        is_replaced = any(op.replaces is None or write.value in self.replaced_by(op) for op in removers)
+        return self.has_contexts and not is_replaced and any(write.value in op.found for op in reads)
+
+    def passed_over(self):
+        """Return the acknowledged writes that began after the answer's write had ended without an ok."""
+        if self.has_contexts or any(op.mortal for op in self.writes):
+            return []
+        return [op for op in self.writes if ok_ms(op) < self.read.start_ms and self.ended_before(op)]
+
+    def may_blame_a_clock(self, anomaly, skews):
+        """Return whether a clock was wrong in time to misdate a write. `skews` are the ClockSkewed events."""
+        named = [op for op in self.writes if op.value == anomaly.value]
+        sources = self.sources if self.read.found else [op for op in self.writes if op.value is None]
+        if any(op.mortal for op in self.writes):
+            return bool(skews)
+        return any(
+            skew.skew_ms and skew.at_ms <= ok_ms(write)
+            for skew in skews
+            for write in (sources if skew.skew_ms > 0 else named)
+        )
+
     def may_vanish(self, write):
         """Return whether an expiry or a delete may have removed this write, without a trace."""
         removers = [op for op in self.writes if op.mortal or op.value is None]
@@ -64,12 +94,16 @@ class Read:
             was_found = any(write.value in op.found for op in self.earlier_reads)
             if was_found and self.is_older_than(write, 1) and not any(op.mortal for op in self.writes):
                 kinds |= {"went back", "missed"}
+            if self.lacks_sibling(write) and not any(op.mortal for op in self.writes):
+                kinds |= {"went back", "missed"}
         return kinds
 
     def may(self, anomaly):
         """Return whether the history has what this mark says."""
         read = self.read
         named = [op for op in self.writes if op.value == anomaly.value]
+        if anomaly.revived is not None and anomaly.kind == "overwritten":
+            return any(op in self.passed_over() for op in named)
         if anomaly.revived is not None:
             return anomaly.revived in read.found and any(
                 ok_ms(op) < read.start_ms and (op.replaces is None or anomaly.revived in self.replaced_by(op))
@@ -82,7 +116,8 @@ class Read:
         if anomaly.kind == "went back":
             found = () if anomaly.value is None else (anomaly.value,)
             others = [op for op in self.earlier_reads if op.found == found or anomaly.value in op.found]
-            return bool(others) and any(self.is_older_than(write) for write in named)
+            is_older = any(self.is_older_than(write) or self.ended_before(write) for write in named)
+            return (bool(others) and is_older) or any(map(self.lacks_sibling, named))
         acknowledged = [op for op in named if ok_ms(op) < read.start_ms]
         if self.has_contexts:
             return any(

@@ -67,8 +67,9 @@ def assert_marks_are_true_and_complete(verdicts, session):
         judged = mark_oracle.Read(read, history, stage.contexts, right)
         if isinstance(verdict, e.AnomalyFound):
             assert judged.may(verdict), (str(read), verdict)
-        if verdict is None:  # only with a time to live, or with a value that no write can have left
-            assert len(judged.sources) < len(read.found) or any(op.mortal for op in judged.writes), str(read)
+        if verdict is None:  # only with a time to live, a value of no write, or an earlier unknown write
+            is_open = any(op.mortal for op in judged.writes) or judged.passed_over()
+            assert len(judged.sources) < len(read.found) or is_open, str(read)
         elif kinds := judged.must():
             assert getattr(verdict, "kind", "right") in kinds, str(read)
 
@@ -106,6 +107,41 @@ def test_our_file_of_a_chapter_breaks_no_promise(step, seed, tmp_path):
 def test_no_wrong_answer_of_a_wrong_file_gets_a_check_mark(file, seed, tmp_path):
     chosen = {"seed": seed, "timeout_ms": 200}
     assert_marks_are_true_and_complete(*day(saved(tmp_path, *file), f"{file} {seed}", chosen))
+
+
+def unsure_line(random, number):
+    """Return a line of a day with one key, on which many writes get no ok, and clocks are wrong."""
+    one, how = f"n{random.randint(1, 5)}", random.choice(["", "as ben"])
+    lines = {
+        f"put cart:42 v{number} via {one} {how}": 5,
+        f"get cart:42 via {one} {how}": 8,
+        f"partition {one} | others": 3,
+        "heal": 2,
+        f"skew {one} {random.choice(['-1h', '+1h', '+0ms'])}": 1,
+    }
+    return random.choices(list(lines), list(lines.values()))[0]
+
+
+@each_seed(30, fixed=(1, 2, 3))
+@pytest.mark.parametrize(("stage", "r", "w"), [(5, 2, 2), (5, 1, 3), (5, 1, 2), (6, 1, 3), (6, 1, 2)])
+def test_among_unknown_writes_and_wrong_clocks_each_mark_is_there_and_has_its_cause(stage, r, w, seed):
+    random, verdicts, skews = Random(seed), [], []
+    with Reader(stage, seed=seed, r=r, w=w) as reader:
+        reader.run.world.watch(lambda event: isinstance(event, VERDICTS) and verdicts.append(event))
+        reader.run.world.watch(lambda event: isinstance(event, e.ClockSkewed) and skews.append(event))
+        for number in range(2 * LINES):
+            stored = {items.get(b"cart:42") for items in reader.model.items.values()}
+            reader.do(line := unsure_line(random, number))
+            if not line.startswith("get"):
+                continue
+            history, op = reader.run.session.history, next(reversed(reader.model.operations.values()))
+            judged = mark_oracle.Read(history[-1], history, stage == 6, [])
+            if op.is_right:  # an acknowledged write must not vanish without a mark
+                assert all(write.value in stored for write in judged.passed_over()[-1:]), line
+            elif op.anomaly is not None and op.anomaly.detail == "skew":
+                assert judged.may_blame_a_clock(op.anomaly, skews)
+        assert [one for one in anomalies(verdicts) if not one.excuse] == []
+        assert_marks_are_true_and_complete(verdicts, reader.run.session)
 
 
 @each_seed(30)

@@ -295,6 +295,79 @@ def test_a_read_that_goes_back_breaks_the_promise_of_linearizability(tmp_path):
     assert said(saved(tmp_path, 5), *lines) == f"{BACK_IN_TIME} Your file doesn't promise better."
 
 
+def test_a_read_that_lacks_one_of_several_unknown_siblings_goes_back():
+    writes = ("kill n4", "put cart:42 tea via n2", "partition n3 | others", "put cart:42 jam via n3 as ben")
+    lines = (MILK, "quorum r=1 w=3", *writes, "get cart:42 via n3", "get cart:42 via n2")
+    assert "goes back in time: another read had found Ben's [jam]" in said(6, *lines)
+    assert "goes back in time" in said(6, *lines, lines[-1])
+    assert last_read(6, *lines, lines[-2]).is_right
+
+
+def test_a_read_that_finds_the_earlier_of_two_unknown_writes_goes_back():
+    writes = (CUT, f"put cart:42 tea via {FIRST} w=3", f"{BREAD} w=3")
+    assert "goes back in time" in said(5, *writes, f"get cart:42 via {SECOND}", READ, r=1)
+
+
+@pytest.mark.parametrize(
+    "earlier", ["put cart:42 tea via n2", "put cart:42 tea via n2 as ben", "del cart:42 via n2"]
+)
+def test_a_write_that_loses_to_the_timestamp_of_an_unknown_write_is_lost(earlier):
+    lines = (MILK, "skew n2 +1h", "partition n2 | others", earlier, "quorum r=2", "heal")
+    lines += ("put cart:42 eggs via n1",)
+    for reads in (1, 2):
+        sentence, tally = played(5, *lines, *["get cart:42 via n2"] * reads, r=1)
+        assert sentence.endswith(
+            "Ann's [eggs] got an ok, but lost to an earlier write. "
+            "Chapter 5 makes no promise with a wrong clock."
+        )
+        assert (tally.old, tally.lost) == (0, 1)
+
+
+@pytest.mark.long
+def test_a_file_gets_no_check_mark_while_an_unknown_write_replaces_a_later_one(tmp_path):
+    lines = (f"skew {FIRST} +1h", CUT, f"put cart:42 tea via {FIRST}", "heal", BREAD, f"pause {THIRD}", READ)
+    assert not last_read(saved(tmp_path, 5), *lines).is_right
+    assert "lost to an earlier write" in said(saved(tmp_path, 5), *lines, READ)
+
+
+@pytest.mark.parametrize("skew", ["skew n1 +1h", "skew n1 -1h", "skew n3 +1h"])
+def test_a_clock_that_keeps_the_order_of_the_writes_is_no_reason(skew):
+    writes = ("put cart:42 milk", "partition n2 | others", "put cart:42 bread", "heal")
+    lines = (skew, *writes, "kill n3", "restart n3", "partition n4 | others", "get cart:42")
+    assert said(5, *lines).endswith("makes no promise after a server lost its data.")
+
+
+@pytest.mark.long
+def test_a_write_that_dies_with_two_memories_gets_no_temporary_excuse():
+    writes = ("put cart:42 milk", "partition n2 | others", "put cart:42 bread")
+    lines = (*writes, "kill n3", "kill n4", "restart n3", "partition n5 | others", "get cart:42 via n2")
+    assert said(9, *lines).endswith("makes no promise after so much lost data.")
+
+
+KEEPS_THE_FIRST = """import kvlab
+
+class Mine(kvlab.Node):
+    promises = ["read-your-writes", "no-lost-writes"]
+    survives = []
+    async def put(self, key, value): await self.each(self.nodes, self.keep, key, value)
+    async def keep(self, key, value): self.store.setdefault(key, value)
+    async def get(self, key): return self.store.get(key)
+"""
+
+
+@pytest.mark.parametrize(
+    ("lines", "verdict"),
+    [
+        (("put cart:42 bread", "skew n3 +1s"), "broke its promise of read-your-writes."),
+        (("put cart:42 bread", "get cart:42", "pause n3"), "broke its promise of read-your-writes."),
+        (("put cart:42 bread as ben",), "No server has it in its store so far."),
+    ],
+)
+def test_a_write_that_was_never_stored_gets_no_false_excuse(lines, verdict, tmp_path):
+    (path := tmp_path / "mine.py").write_text(KEEPS_THE_FIRST)
+    assert said(declared(path), "put cart:42 milk", *lines, "get cart:42").endswith(verdict)
+
+
 # -- files ---------------------------------------------------------------------------------------
 
 
@@ -305,7 +378,9 @@ def test_a_chapters_file_has_the_promises_of_its_task(tmp_path):
     sentence, tally = played(stage, *STALE)
     assert sentence == f"{MISSES_BREAD} Your file broke its promise."
     assert tally.broken.value == b"bread"
-    assert said(stage, f"skew {SECOND} +5s", *STALE).endswith("makes no promise with a wrong clock.")
+    assert said(stage, MILK, f"skew {SECOND} -5s", *STALE[1:]).endswith(
+        "makes no promise with a wrong clock."
+    )
 
 
 @pytest.mark.long
@@ -319,8 +394,18 @@ def test_a_chapters_file_has_the_promises_of_its_task(tmp_path):
         (f"skew {SECOND} +1ms",),
         (f"skew {SECOND} +5s", f"skew {SECOND} +0ms", "wait 10s"),
         ("add n6", "wait 2m"),
+        (f"skew {SECOND} +5s",),
     ],
-    ids=["no key", "coordinator", "refilled", "other clock", "tiny skew", "corrected", "old change"],
+    ids=[
+        "no key",
+        "coordinator",
+        "refilled",
+        "other clock",
+        "tiny skew",
+        "corrected",
+        "old change",
+        "one clock",
+    ],
 )
 def test_a_fault_that_is_no_cause_excuses_no_file(fault, tmp_path):
     assert said(saved(tmp_path, *READS_ONE), *fault, *STALE).endswith("Your file broke its promise.")
@@ -495,7 +580,7 @@ def test_a_write_after_a_long_calm_still_gets_time_to_spread(tmp_path):
     puts_off = "self.spawn(self.later, key, value)\n\n    async def later(self, key, value):\n        "
     edit = "await self.ask(W,", f"{puts_off}await self.sleep(5000)\n        await self.ask(W,"
     sentence, tally = played(saved(tmp_path, 5, *edit, name="mine.py"), "wait 40s", MILK, f"{READ} as ben")
-    assert sentence.endswith("Your file may take time to catch up.")
+    assert sentence.endswith("No server has it in its store so far.")
     assert (tally.old, tally.lost) == (1, 0)
 
 

@@ -27,6 +27,7 @@ from kvlab.lab.picture.shapes import (
     write,
 )
 from kvlab.messages import NodeId, OpId
+from kvlab.monitor.sentences import is_undecided
 from kvlab.trace.operation import TracedOperation
 
 VERBS = {"put": ("writes ", "wrote "), "get": ("reads ", "got "), "delete": ("deletes ", "deleted ")}
@@ -92,7 +93,7 @@ def result(op: TracedOperation, width: int, *, earlier: bool = False) -> Line:
             mark.color,
             f" in {took}" if op.is_right else f", {took}",
         )
-        if op.anomaly is not None and not earlier:
+        if op.anomaly is not None and not earlier and not is_undecided(op.anomaly):
             notes = (", allowed",) if op.anomaly.excuse else (", promise broken", ", a bug")
             return [Span(text, color, bold=True), Span(first_that_fits(width - len(text), *notes), TEXT)]
     elif op.outcome == "ok":

@@ -118,6 +118,12 @@ def overwrote(f, who, text, by):
     return bool(acknowledged(f, who, text)) and value_of(text) not in f.end.values and is_by and by != who
 
 
+def lost_to_an_earlier_write(f, who, text):
+    earlier = [one for one in requests(f) if one.start.kind != "get" and one.ok_ms == inf]
+    winners = [one for one in earlier if one.start.value in (f.end.values or (None,))]
+    return any(one.start.at_ms < write.start.at_ms for one in winners for write in acknowledged(f, who, text))
+
+
 def quorums_allow(f, r, w):
     chosen = {f.config.w, *(one.start.needs for one in requests(f) if one.start.kind != "get")}
     is_read_quorum = r is None or int(r) == (f.start.needs or f.config.r)
@@ -131,7 +137,9 @@ def wipes(f):
         for one in f.ever(e.ScriptLine)
         if one.line.startswith("restart") and ("empty" in one.line or not f.config.durable)
     ]
-    return len(empty) + len(f.ever(e.NodeLeft, handed_over=False))
+    is_memory_gone = not f.config.durable and "down" in ongoing(f)
+    count = len(f.ever(e.NodeKilled)) if is_memory_gone else len(empty)
+    return count + len(f.ever(e.NodeLeft, handed_over=False))
 
 
 def links(f, effect):
@@ -171,6 +179,9 @@ RULES = {
     rf"But {WRITE} had replaced (\[[^]]+\])": had_replaced,
     rf"That goes back in time: another read had found {WRITE}": was_read,
     rf"{WRITE} got an ok, but (Ann|Ben) overwrote it without seeing it": overwrote,
+    rf"{WRITE} got an ok, but lost to an earlier write": lost_to_an_earlier_write,
+    r"No server has it in its store so far": lambda f: f.ever(e.AnomalyFound, excuse="recovery"),
+    r"It's too early to say if that breaks a promise": lambda f: f.ever(e.AnomalyFound, is_lost=True),
     r"That breaks no promise: only one write can win": lambda f: not f.stage.contexts,
     r"A promise would need read-write-back=on": lambda f: not f.config.read_write_back,
     r"AP allows that": lambda f: f.stage.mirrored and f.config.choice == "ap",
