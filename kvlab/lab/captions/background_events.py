@@ -90,6 +90,9 @@ def _of_a_server(film: Film, what: object) -> str:
             return f"{node} has handed over its keys and left the ring."
         case e.NodeFault():
             return raised(what)
+        case e.ClockSkewed(node=node, skew_ms=0) if film.stage.quorum and not film.stage.contexts:
+            ahead = "If its timestamps ran ahead, they stay ahead until the clock catches up."
+            return f"The clock of {node} is right again. {ahead}"
         case e.ClockSkewed(node=node, skew_ms=0):
             return f"The clock of {node} is right again."
         case e.ClockSkewed(node=node, skew_ms=skew):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from math import inf
 from operator import attrgetter
 
 from kvlab import stages
@@ -22,11 +23,20 @@ from kvlab.trace import events as e
 from kvlab.trace.cluster_state import Model
 from kvlab.trace.operation import TracedOperation
 
+NOT_CHECKED = "The lab couldn't check this answer."
+
 
 def outcome(model: Model, op: TracedOperation) -> str:
     """Describe an operation that has ended."""
     if said := wrong_answer(model, op):
         return said
+    if (op.kind, op.outcome) == ("get", "ok") and not op.is_right and not model.tally.is_complete:
+        said = _described(model, op)
+        return fitted(f"{said} {NOT_CHECKED}", f"{client(op)} gets {contents(op.values)}. {NOT_CHECKED}")
+    return _described(model, op)
+
+
+def _described(model: Model, op: TracedOperation) -> str:
     if stages.find(model.config.stage).calls:
         return design_calls.ended(model, op)
     if stages.find(model.config.stage).elections and not trouble_of(model, op):
@@ -94,9 +104,10 @@ class _Ended:
             and len(self.replicas) - len(skipped) < self.needs
         ):
             kind = "read" if reads else "write"
+            servers = "replicas or stand-ins" if self.stage.hints else f"of the {len(self.replicas)} replicas"
             return (
                 f"{who} is refused at once: {op.via} has marked {names(skipped)} as failed, and "
-                f"a {kind} needs {self.needs} of the {len(self.replicas)} replicas."
+                f"a {kind} needs {self.needs} {servers}."
             )
         if op.error == "NoAnswer" or not (silent := self._silent()):
             start = f"{who} gets an error" if reads else f"{who} gets no ok"
@@ -162,6 +173,8 @@ class _Ended:
         if self.stage.mirrored:
             at_once = f"Saved: {has}. With AP, {self.op.via} says ok without waiting for {names(missing)}."
             return [at_once] if self.config.choice == "ap" else []
+        if ahead := self._with_later_timestamps():
+            return [f"Saved: {has}. But {they(ahead, 'keeps', 'keep')} a copy with a later timestamp."]
         if not 0 < self.needs <= len(self.have) or set(missing) & set(self.op.stored_on()):
             return []
         if self.config.own_code is not None and self._is_answered_early():
@@ -171,6 +184,13 @@ class _Ended:
             marked = f"{they(skipped, 'is', 'are')} marked as failed"
             return [f"Saved {self.in_time}: {has}. {marked}, so no server even tried {them(skipped)}."]
         return [f"Saved without {names(missing)}, because {enough}: {has}."]
+
+    def _with_later_timestamps(self) -> list[NodeId]:
+        """Return the servers that have answered this write, and keep a copy that wins over it."""
+        times = {one.node: one.copy.timestamp_ms for one in self.copies if isinstance(one.copy, Version)}
+        own_ms = max((times[name] for name in self.have if name in times), default=inf)
+        replied = {one.node for one in requests_of(self.op) if one.replied_ms is not None}
+        return [name for name, at_ms in times.items() if at_ms > own_ms and name in replied]
 
     def _is_answered_early(self) -> bool:
         group = group_of(self.model, self.op)
@@ -239,6 +259,12 @@ class _Ended:
                 f"{gets}.",
             )
         if repaired := [one.peer for one in op.events if isinstance(one, e.Repaired)]:
+            now = {self.stored.get(name, ()) for name in repaired}
+            if len(now) == 1 and (values := now.pop()) not in ((), op.values) and len(values) == 1:
+                return fitted(
+                    f"{gets}. After the read's repair, {they(repaired, 'has', 'have')} {contents(values)}.",
+                    f"{gets}.",
+                )
             return f"{gets}. {they(repaired, 'was', 'were')} behind, so the read repaired {them(repaired)}."
         slow = ""
         if waited := timed_out(op, self.requests, self.config.timeout_ms):

@@ -366,6 +366,14 @@ RULES = {
         lambda f, nodes, needs, of: ended(f, "put", "ok")
             and (int(needs), int(of)) == (f.needs(), f.config.n)
             and among(nodes, f.state.keys() - {x.node for x in f.all(e.Stored)}),
+    rf"But {NODES} keeps? a copy with a later timestamp":
+        lambda f, nodes: among(nodes, {x.node for x in f.all(e.Delivered)} | {f.start.node})
+            and named(nodes).isdisjoint(f.holders(f.start.value)),
+    r"After the read's repair": lambda f: f.all(e.Repaired),
+    r"The lab couldn't check this answer": lambda f: not f.ever(e.ReadChecked, request=f.op),
+    r"a (?:read|write) needs (\d+) replicas or stand-ins":
+        lambda f, needs: f.stage.hints and int(needs) == f.needs(),
+    r"If its timestamps ran ahead, they stay ahead until the clock catches up": lambda f: f.stage.number == 5,
     r"Saved": lambda f: ended(f, "put", "ok"),
     r"in its memory(?=\.)": lambda f: True,
     r"no other server (?:does|has a copy)": lambda f: len(f.holders()) <= 1 if f.op else not f.holders(),

@@ -79,7 +79,8 @@ def test_a_server_without_the_cart_loses_nothing():
 
 def test_an_empty_answer_is_explained_if_other_servers_have_the_cart():
     assert after(4, "put cart:42 milk ttl=60s", "kill n3", "restart n3", "get cart:42") == (
-        "Ann gets nothing, although n2 and n4 have milk: the answer came from n3."
+        "Ann gets nothing, although n2 and n4 have milk: the answer came from n3. "
+        "The lab couldn't check this answer."
     )
 
 
@@ -171,3 +172,22 @@ def test_node_that_installs_a_ring_late_does_not_hide_a_kill():
     first, late = RingChanged(10, "n1", ring, "installed"), RingChanged(12, "n2", ring, "installed")
     assert said(first, NodeKilled(11, "n3"), late).startswith("n3 is dead")
     assert said(NodeKilled(9, "n3"), first, late).startswith("The ring now has")
+
+
+def test_a_replica_that_confirms_but_keeps_a_later_timestamp_is_not_called_missing():
+    lines = ("skew n2 +1h", "partition n2 | others", "put cart:42 tea via n2", "heal", "put cart:42 eggs")
+    assert after(5, *lines) == "Saved: n3 and n4 have eggs. But n2 keeps a copy with a later timestamp."
+    repaired = after(5, "put cart:42 milk", *lines, "get cart:42")
+    assert repaired == "Ann gets eggs. After the read's repair, n3 and n4 have tea."
+
+
+def test_a_clock_that_is_right_again_may_still_give_timestamps_that_run_ahead():
+    lines = ("skew n4 +1h", "put other a via n4", "skew n4 0s")
+    assert "they stay ahead" in after(5, *lines)
+    assert after(6, *lines) == "The clock of n4 is right again."
+
+
+@pytest.mark.long
+def test_a_sloppy_quorum_needs_no_replica():
+    kills = ("kill n2", "kill n3", "kill n4", "kill n5", "wait 20s")
+    assert after(8, *kills, "get cart:42").endswith("a read needs 2 replicas or stand-ins.")
