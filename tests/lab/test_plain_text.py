@@ -221,3 +221,14 @@ def test_a_write_is_told_after_a_replica_that_reports_late_even_if_another_begin
     for event in [*births(), *sorted(events, key=lambda event: isinstance(event, Stored))]:
         lines += narrator.take(model, event)
     assert [line for line in (*lines, *narrator.rest()) if "n2, n3 and n4 have milk" in line]
+
+
+def test_a_line_as_ann_has_the_context_of_the_lines_without_a_name() -> None:
+    siblings = ("put cart:42 milk", "put cart:42 eggs as ben", "get cart:42 via n2")
+    lines = printed(*siblings, "put cart:42 tea as ann", "get cart:42", stage=6)
+    assert [line for line in lines if line.startswith("Ann gets tea")]
+
+
+def test_an_answer_that_was_not_checked_says_so() -> None:
+    lines = printed("get cart:42", "put cart:42 milk ttl=1m", "kill n1", "restart n1", "get cart:42", stage=1)
+    assert ["couldn't check" in line for line in lines if line.startswith("Ann gets")] == [False, True]

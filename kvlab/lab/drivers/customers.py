@@ -9,11 +9,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 from itertools import islice
 
+from msgspec.structs import replace
+
 from kvlab.copies import Key
 from kvlab.facts.stale_replicas import copies_of, replicas_of
 from kvlab.lab import sample_writes
 from kvlab.messages import NodeId
 from kvlab.script.client import NOTHING, Client
+from kvlab.script.commands import Begin, Command, Delete, Get, Put
 from kvlab.text.script_words import quoted
 from kvlab.trace.cluster_state import Model
 from kvlab.trace.operation import TracedOperation
@@ -24,6 +27,17 @@ IN_A_SCRIPT = {ANN: "", BEN: "ben"}
 
 def running(model: Model) -> list[NodeId]:
     return [name for name, node in model.nodes.items() if node.state == "up"]
+
+
+def with_one_ann(command: Command) -> Command:
+    """Turn a request `as ann` into one of the Ann that the keys act for, so both have the same context."""
+    request = command.command if isinstance(command, Begin) else command
+    if not isinstance(request, Put | Get | Delete) or (request.name or "").capitalize() != ANN:
+        return command
+    request = replace(request, name=None)
+    if isinstance(request, Put) and not request.blind and request.only_if is None:
+        request = replace(request, roaming=True)
+    return Begin(request) if isinstance(command, Begin) else request
 
 
 class Customers:
