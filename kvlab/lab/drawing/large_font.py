@@ -119,14 +119,8 @@ def is_short(value: str) -> bool:
 
 
 def large_value(value: str, width: int) -> tuple[str, ...]:
-    """Like `large`, for what a server stores: () unless it's short.
-
-    At half the width, you can read a number, but hardly a word.
-    """
-    pixels = _pixels(value)
-    is_narrow = bool(pixels) and len(pixels[0]) > width
-    is_a_word = any(map(str.isalpha, value))
-    return large(value, width) if is_short(value) and not (is_narrow and is_a_word) else ()
+    """Like `large`, for what a server stores: () unless it's short."""
+    return large(value, width) if is_short(value) else ()
 
 
 def at_size(text: str, *, wide: bool) -> tuple[str, ...]:

@@ -113,7 +113,7 @@ def _for_the_back_row(server: Server, scene: Scene, inside: Box) -> tuple[list[R
 def _headline(server: Server, scene: Scene, width: int) -> list[Line]:
     """Return the one thing that the card is about, in large letters. [] if there is no such thing."""
     if server.state == "down":
-        return [[Span(row, BAD)] for row in large_font.large_value("dead", width)]
+        return [[Span(row, BAD)] for row in large_font.large("dead", width)]
     if len(server.hints) == 1 == len(server.hints[0].values) and not server.values:
         note = server.hints[0]
         rows = large_font.large_value(printable(note.values[0]), width)
@@ -127,7 +127,7 @@ def _headline(server: Server, scene: Scene, width: int) -> list[Line]:
             [Span(row, tint(items_of(value)[-1]))] for row in large_font.large_value(printable(value), width)
         ]
     if server.replica and server.known and server.copy is None and not server.more and _lacks(scene):
-        return [[Span(row, BAD)] for row in large_font.large_value("empty", width)]
+        return [[Span(row, BAD)] for row in large_font.large("empty", width)]
     return []
 
 
