@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterator
+from functools import partial
 from itertools import count
 
 from msgspec.structs import replace
@@ -138,7 +139,7 @@ class MydbPage(ProjectPage):
     def _skipped(self, verdict: Verdict) -> Iterator[Block]:
         yield from milestone_blocks.skipped_list(verdict)
         if number := milestone_text.skipped_pitfall(verdict):
-            ask, aside = CallPage(self._ask, (number,)), milestone_text.pitfall_sentence(number)
+            ask, aside = CallPage(self._ask_about, (number,)), milestone_text.pitfall_sentence(number)
             yield Button("A question about my file", ask, aside, optional=True)
 
     def _task_of(self, milestone: Milestone, label: str) -> Iterator[Block]:
@@ -282,6 +283,9 @@ class MydbPage(ProjectPage):
             self._watch_bad_day()
         else:
             super()._watch_failure()
+
+    def _ask_about(self, number: int) -> None:
+        self._once_traced(partial(self._ask, number))
 
     def _ask(self, number: int = 0) -> None:
         """Open three questions, or one about the milestone with this number. Each visit has other ones."""
