@@ -1,34 +1,17 @@
-"""Chapter 6 comes in small steps, also for students whose files look nothing like ours.
-
-Each file in students/ has a student's chapter 5, and then their edits for each milestone at which they were
-stuck. A line `=== MILESTONE` begins those, in the format of tests/helpers/variants.py.
-"""
+"""Chapter 6 comes in small steps, also for students whose files look nothing like ours."""
 
 from difflib import ndiff
-from pathlib import Path
 
 import pytest
 
 from kvlab.course.engine.run_checks import PartRunner, run_checks
 from kvlab.course.mydb.step import mydb
 from kvlab.course.mydb.task import EARLIER
-from tests.helpers.variants import patched
 from tests.mydb.stuck import first_failure
+from tests.mydb.student_files import STUDENTS, steps_of
 
 LINES_MAX = 15
-STUDENTS = Path(__file__).with_name("students")
 each_student = pytest.mark.parametrize("student", sorted(path.stem for path in STUDENTS.glob("*.txt")))
-
-
-def steps_of(student):
-    """Yield each milestone at which the student wrote code, with their file before and after."""
-    _, chapter_5, *steps = (STUDENTS / f"{student}.txt").read_text(encoding="utf-8").split("\n=== ")
-    before = chapter_5.partition("\n")[2] + "\n"
-    for step in steps:
-        milestone, *hunks = step.split("\n@@\n")
-        after = patched(before, hunks)
-        yield milestone, before, after
-        before = after
 
 
 def lines_written(before, after):

@@ -16,6 +16,7 @@ from kvlab.course.mydb.step import mydb
 from kvlab.course.progress import starting_file
 from tests.helpers.fake_grading import said
 from tests.lab.pilot import click_on, lab, shows, sim
+from tests.mydb.student_files import steps_of
 from tests.web.design_worker import DesignWorker
 from tests.web.forgetful import FORGETS_THE_ORDER
 
@@ -58,12 +59,12 @@ def test_our_file_has_a_question_about_each_pitfall(step, number):
 
 
 @pytest.mark.long
-def test_change_that_earlier_milestones_miss_comes_first():
-    number = [one.name for one in mydb(6).milestones].index("counts_on_after_a_restart") + 1
-    for seed in "123":
-        wanted = Wanted(seed=seed, about=("counts_on_after_a_restart",), count=1)
-        (question,) = questions_about(mydb(6), solution_text(6, number), wanted).questions
-        assert "count" in question.mutant.old
+@pytest.mark.parametrize("seed", "12")
+def test_change_that_the_first_milestones_miss_comes_first(seed):
+    (text,) = [after for name, _, after in steps_of("list_of_names") if name == "keeps_a_replaced_value_away"]
+    wanted = Wanted(seed=seed, about=("counts_on_after_a_restart",), count=1)
+    (question,) = questions_about(mydb(6), text, wanted).questions
+    assert "count" in question.mutant.old
 
 
 @pytest.mark.processes

@@ -61,11 +61,13 @@ def questions_about(task: MydbStep, text: str, wanted: Wanted) -> FileQuestions:
     basic = [one for one in reversed(SITUATIONS) if one.chapter < task.number and one.is_basic]
     if not wanted.about:
         return _questions(task, text, wanted, own, basic)
-    # A change that earlier milestones don't notice shows best what this one is for.
+    # The later the milestones notice a change, the better it shows what this one is for.
     earlier = [*takewhile(lambda one: one.milestone not in wanted.about, own)]
     own = [one for one in own if one.milestone in wanted.about]
-    found = _questions(task, text, wanted, own, [*earlier, *basic])
-    return found if found.questions else _questions(task, text, wanted, own, basic)
+    for count in sorted({len(earlier), len(earlier) // 2, 0}, reverse=True):
+        if (found := _questions(task, text, wanted, own, [*earlier[:count], *basic])).questions:
+            break
+    return found
 
 
 def _questions(
