@@ -78,7 +78,8 @@ def changes_since_pass(verdict: Verdict, text: str) -> Changes | None:
         return None
     words = (
         f"Milestone {verdict.progress.reached + 1} passed before you added the lines with +, and removed "
-        "those with -. Look for the mistake here, and keep what later milestones have asked for."
+        "those with -. The mistake may be among them, or in an old line that no longer fits them. Keep what "
+        "later milestones have asked for."
     )
     rows = [*unified_diff(checkpoint.text.splitlines(), text.splitlines(), n=CONTEXT_LINES, lineterm="")]
     diff = ["" if row.startswith("@@") else without_controls(row.expandtabs()) for row in rows[HEADER_ROWS:]]
