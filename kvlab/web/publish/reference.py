@@ -20,7 +20,7 @@ from kvlab.core import raft_state_machine
 from kvlab.course import workspace_zip
 from kvlab.course.catalog import our_cases, our_projects
 from kvlab.course.chapters import chapters
-from kvlab.course.engine import data_growth
+from kvlab.course.engine import counted_host, data_growth
 from kvlab.course.engine.requirements import STRETCHES
 from kvlab.course.mydb.registry import MYDB, SOLUTION_NAMES, SPLIT_FROM, STEPS
 from kvlab.course.mydb.step import STEP_BUDGET
@@ -371,7 +371,8 @@ def growth_limits() -> Iterator[str]:
         f"growth counts. As work, such an entry counts {data_growth.ROW_WORK_BYTES} bytes, and each "
         f"byte of a call or a saved value counts {data_growth.PACKED_WORK_BYTES}.\n"
         f"* If a run fails in another way after {data_growth.BLAMED_WORK_BYTES // 10**6} MB of such work, "
-        "the report names the growing value.\n"
+        "the report names the growing value. If that value has the same items again and again, any amount "
+        "of such work is enough.\n"
         f"* A single value of more than {data_growth.VALUE_BYTES_MAX // 10**6} MB ends the check at once."
     )
 
@@ -415,7 +416,10 @@ def code_limits() -> Iterator[str]:
         f"`store`, `disk` and `disk.log`, and by {node_host.MEGABYTE_S:g} s for each MB of saved data.\n"
         f"* **Messages and tasks.** The limit rises by {tasks.BUSY_PER_OPERATION} for each client operation "
         "that the node works on in that second. It also rises by the number of keys in `store` times the "
-        "number of nodes, so a repair can send every key to every node."
+        "number of nodes, so a repair can send every key to every node. "
+        "If you exceed it in a check, you get the scenario, but no steps: tracing thousands of messages "
+        f"would take too long. If one method runs as {counted_host.MANY_TASKS} or more tasks on that node, "
+        "the report names the `self.spawn` that starts them."
     )
     yield from growth_limits()
     yield ("A node checks each [context](node.md#replicas-and-siblings) that a client sends:")
