@@ -36,6 +36,7 @@ from kvlab.monitor.contract import (
 from kvlab.monitor.fault_log import DATA_LOSS, TIMEOUT, Incident, at_server
 from kvlab.monitor.key_history import AcknowledgedWrite, KeyHistory, LostDisk
 from kvlab.monitor.overwrites import Fate, Overwrites, fate_of, last_acknowledged, writes_after
+from kvlab.monitor.read_order import client_of
 from kvlab.promises import BACK, LINEAR, LOST, OWN, SIBLINGS, Fault
 from kvlab.script.client import NOTHING, Begun, SeenValues
 from kvlab.script.commands import Command, Delete, Get, Put, Restart, Rot
@@ -247,6 +248,7 @@ class MonitoredSession(ScriptSession):
                 is_in_doubt = self._may_be_right(finding, history)
             else:
                 is_in_doubt = not is_current and self._may_be_wrong(read, writes)
+                is_in_doubt = is_in_doubt or self._may_go_back(read, writes)
             if self.world.stage.contexts and self.world.config.resolve == "siblings":
                 history.reads.note_siblings(read, writes, is_wrong=bool(finding) and not is_in_doubt)
             if is_in_doubt:
@@ -256,7 +258,8 @@ class MonitoredSession(ScriptSession):
         if not finding and (later := self._later_writes(read, writes)):
             fate = self._fate_of(later, read)
             finding = self._passed_over(later, fate, read) or self._overwrite(read)
-            if not finding and fate == "unclear":
+            may_go_back = any(history.reads.may_have_been_found(write, read) for write in later)
+            if not finding and (fate == "unclear" or (may_go_back and not self._is_linearizable)):
                 return self._report_incomplete()
         if finding := finding or self._overwrite(read):
             return self._report(finding, read, op, writes, r)
@@ -278,6 +281,10 @@ class MonitoredSession(ScriptSession):
         if any(history.has_left(write) and write.value not in read.found for write in living):
             return True
         return may_be_revived(read, writes, is_whole=self._is_whole(history))
+
+    def _may_go_back(self, read: Operation, writes: list[Operation]) -> bool:
+        conflict = self._keys[read.key].reads.possible_conflict(read, writes)
+        return conflict is not None and (conflict.is_newer or self._is_linearizable)
 
     def _writes_for(self, read: Operation) -> list[Operation]:
         history = self._keys[read.key]
@@ -336,7 +343,7 @@ class MonitoredSession(ScriptSession):
         found = overwrites and overwrites.found_by(read, self._model)
         if not found or self._is_linearizable:
             return None
-        return Finding(Anomaly(found.lost), (SIBLINGS,), "overwritten", _client_of(found.by))
+        return Finding(Anomaly(found.lost), (SIBLINGS,), "overwritten", client_of(found.by))
 
     @cached_property
     def _is_linearizable(self) -> bool:
@@ -382,7 +389,7 @@ class MonitoredSession(ScriptSession):
         self.world.tell(
             e.AnomalyFound(
                 now_ms, NodeId(read.via), op, read.key, missed.value and missed.value[: e.PREVIEW],
-                _client_of(missed), revived and revived[: e.PREVIEW], is_lost, *ruling,
+                client_of(missed), revived and revived[: e.PREVIEW], is_lost, *ruling,
                 finding.kind, finding.by,
             )
         )  # fmt: skip
@@ -473,10 +480,6 @@ def _explain(writes: list[Operation], read: Operation) -> bool:
         len([write for write in sources_of(value, read, writes) if write.expires_ms > read.start_ms]) >= count
         for value, count in Counter(read.found).items()
     )
-
-
-def _client_of(operation: Operation) -> str:
-    return operation.session.partition(" as ")[2]
 
 
 def _held_in(world: SimWorld) -> Iterator[Incident]:

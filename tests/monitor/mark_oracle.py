@@ -58,6 +58,13 @@ class Read:
             return []
         return [op for op in self.writes if ok_ms(op) < self.read.start_ms and self.ended_before(op)]
 
+    def goes_back(self):
+        """Return whether an earlier read has found a value whose writes are all newer. Values may repeat."""
+        values = {value for op in self.earlier_reads for value in op.found} - set(self.read.found)
+        return any(
+            all(self.is_older_than(op, 1) for op in self.writes if op.value == value) for value in values
+        )
+
     def may_blame_a_clock(self, anomaly, skews):
         """Return whether a clock was wrong in time to misdate a write. `skews` are the ClockSkewed events."""
         named = [op for op in self.writes if op.value == anomaly.value]

@@ -144,6 +144,27 @@ def test_among_unknown_writes_and_wrong_clocks_each_mark_is_there_and_has_its_ca
         assert_marks_are_true_and_complete(verdicts, reader.run.session)
 
 
+@each_seed(30, fixed=(1, 2, 3))
+@pytest.mark.parametrize("stage", [5, 6])
+def test_among_retries_no_read_that_goes_back_gets_a_check_mark(stage, seed):
+    random, right = Random(seed), []
+    with Reader(stage, seed=seed, r=1, w=3) as reader:
+        for number in range(2 * LINES):
+            line = unsure_line(random, number // 8)
+            for _ in range(2 if line.startswith("put") and number % 2 else 1):
+                reader.do(line)
+            history, op = reader.run.session.history, next(reversed(reader.model.operations.values()), None)
+            if not line.startswith("get"):
+                continue
+            judged = mark_oracle.Read(history[-1], history, stage == 6, right)
+            if op.anomaly is not None:
+                assert op.anomaly.excuse
+                assert op.anomaly.kind != "went back" or judged.may(op.anomaly), line
+            elif op.is_right:
+                assert not judged.goes_back(), line
+                right.append(history[-1])
+
+
 @each_seed(30)
 @pytest.mark.parametrize("is_a_file", [False, True])
 def test_on_a_day_without_faults_each_lost_update_is_marked(is_a_file, seed, tmp_path):

@@ -286,6 +286,33 @@ def test_a_read_that_goes_back_in_time_is_marked(stage):
     assert (tally.old, tally.lost, tally.broken) == (1, 0, None)
 
 
+RETRY, BENS = f"put cart:42 bread via {FIRST}", f"put cart:42 bread via {FIRST} as ben"
+TEA, DELETE = f"put cart:42 tea via {SECOND} w=3", f"del cart:42 via {FIRST}"
+
+
+@pytest.mark.parametrize(
+    ("stage", "writes", "mark"),
+    [
+        (5, (MILK, CUT, RETRY, RETRY), "✗ went back"),
+        (6, (MILK, CUT, RETRY, RETRY), "✗ went back"),
+        (5, (MILK, CUT, DELETE, DELETE), "✗ went back"),
+        (5, (CUT, TEA, RETRY, RETRY), "✗ went back"),
+        (5, (MILK, CUT, RETRY, BENS), "? not checked"),
+        (5, (CUT, RETRY, MILK, RETRY), "? not checked"),
+        (5, (CUT, RETRY, TEA, RETRY), "? not checked"),
+        (5, (CUT, RETRY, RETRY, TEA), "✓ read"),
+    ],
+    ids=["retry", "siblings", "delete", "no ok", "two clients", "around an ok", "around no ok", "later"],
+)
+def test_writes_with_the_same_value_hide_no_read_that_goes_back(stage, writes, mark):
+    read = last_read(stage, *writes, READ, f"get cart:42 via {SECOND}", r=1)
+    assert " ".join(read_mark(read)[:2]) == mark
+
+
+def test_a_write_that_gets_its_ok_on_a_retry_is_read_with_a_check_mark():
+    assert last_read(5, MILK, CUT, RETRY, "heal", RETRY, READ, READ, READ).is_right
+
+
 @pytest.mark.long
 def test_a_read_that_goes_back_breaks_the_promise_of_linearizability(tmp_path):
     promises = 'promises = ["no-lost-writes", "read-your-writes"]'
