@@ -65,7 +65,7 @@ class CauseFinder(NamedTuple):
         past = [(at_ms, incident.fault) for incident, at_ms in ended_ms.items()]
         disks = [disk for disk in self.history.lost_disks if self._is_unrepaired(disk)]
         past += [(disk.at_ms, disk.fault) for disk in disks]
-        lost_places = [incident.places for incident in ended_ms if incident.fault in LOST_DISKS]
+        lost_places = {(one.fault, one.places) for one in ended_ms if one.fault in LOST_DISKS}
         if len(disks) > 1 or len(lost_places) > 1:  # a promise covers one lost disk at a time
             past.append((-inf, DATA_LOSS))
         faults = [fault for _, fault in sorted(past, key=lambda one: one[0]) if fault != Fault.DEATH]
@@ -93,6 +93,8 @@ class CauseFinder(NamedTuple):
             since_ms = min(since_ms, self._whole_ms())
         for incident, ended_ms in log.ended_ms.items():
             if ended_ms + incident.size_ms < since_ms:
+                continue
+            if incident.keys is not None and self.read.key not in incident.keys:
                 continue
             if incident.fault == Fault.SKEW:
                 is_a_cause = self._is_a_cause(incident, log, servers, has_replicas=bool(replicas))

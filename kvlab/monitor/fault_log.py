@@ -6,6 +6,7 @@ from collections.abc import Iterator, Set
 from math import inf
 from typing import NamedTuple
 
+from kvlab.copies import Key
 from kvlab.messages import NodeId
 from kvlab.promises import Fault
 from kvlab.script import commands
@@ -51,6 +52,8 @@ class Incident(NamedTuple):
     """How wrong the clock is, or how late the messages. The fault has effects for that long after its end."""
     is_fast: bool = False
     """Whether a wrong clock is ahead."""
+    keys: frozenset[Key] | None = None
+    """Those for which a lost disk had anything. None: it may matter for any key."""
 
     def touches(self, servers: Set[NodeId]) -> bool:
         """Return whether it has struck one of these servers, or the network between two of them."""

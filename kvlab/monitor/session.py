@@ -37,6 +37,7 @@ from kvlab.monitor.fault_log import DATA_LOSS, TIMEOUT, Incident, at_server
 from kvlab.monitor.key_history import AcknowledgedWrite, KeyHistory, LostDisk
 from kvlab.monitor.overwrites import Fate, Overwrites, fate_of, last_acknowledged, writes_after
 from kvlab.monitor.read_order import client_of
+from kvlab.monitor.wiped_disks import keys_on_disk
 from kvlab.promises import BACK, LINEAR, LOST, OWN, SIBLINGS, Fault
 from kvlab.script.client import NOTHING, Begun, SeenValues
 from kvlab.script.commands import Command, Delete, Get, Put, Restart, Rot
@@ -101,13 +102,14 @@ class MonitoredSession(ScriptSession):
 
     async def _do(self, command: Command, at_ms: float, line: int) -> Step:
         was_up = set(self.world.up())
+        saved = await self._keys_on_dead_disks() if isinstance(command, Restart) and command.empty else {}
         step = await super()._do(command, at_ms, line)
         now_ms = self.world.at_ms()
         self._faults.note_command(command, now_ms)
         self._note_held()
         if isinstance(command, Restart):
             for node in set(self.world.up()) - was_up:
-                self._note_restart(node, command)
+                self._note_restart(node, command, saved.get(node))
         elif isinstance(command, Rot):
             self._keys[command.key].lose_disk(LostDisk(NodeId(""), DATA_LOSS, now_ms))
         return step
@@ -208,21 +210,31 @@ class MonitoredSession(ScriptSession):
             else:
                 self._shared_keys.add(event.key)
 
-    def _note_restart(self, node: NodeId, command: Restart) -> None:
+    async def _keys_on_dead_disks(self) -> dict[NodeId, frozenset[Key] | None]:
+        if not self._model.is_design:
+            return {}
+        written = {key for key, one in self._keys.items() if one.acknowledged or one.unknown or one.running}
+        dead = [name for name, node in self._model.nodes.items() if node.state == "down"]
+        return {node: await keys_on_disk(self.world, node, written) for node in dead}
+
+    def _note_restart(self, node: NodeId, command: Restart, keys: frozenset[Key] | None) -> None:
         self._faults.note(at_server(Fault.RESTART, node), self.world.at_ms())
         if command.backup:
             self._lose_disk(node, Fault.BACKUP)
         elif command.empty or not self.world.config.durable:
-            self._lose_disk(node, Fault.AMNESIA)
+            self._lose_disk(node, Fault.AMNESIA, keys)
 
-    def _lose_disk(self, node: NodeId, fault: Fault) -> None:
+    def _lose_disk(self, node: NodeId, fault: Fault, keys: frozenset[Key] | None = None) -> None:
+        """`keys` are the only ones for which the disk had anything, if we know that."""
         stage, now_ms = self.world.stage, self.world.at_ms()
         # Without a ring, each node may have something that it must remember, such as its vote.
         if not (stage.ring or stage.places) or self._had_data:
-            self._faults.note(at_server(fault, node), now_ms)
+            self._faults.note(at_server(fault, node)._replace(keys=keys), now_ms)
         # A design's coordinator may save a counter, and no event says for which key.
         may_save_more = stage.calls and stage.contexts
-        for history in self._keys.values():
+        for key, history in self._keys.items():
+            if keys is not None and key not in keys:
+                continue
             if node in history.keepers or (may_save_more and node in history.servers):
                 history.lose_disk(LostDisk(node, fault, now_ms))
 

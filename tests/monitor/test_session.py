@@ -6,6 +6,7 @@ from math import inf
 import pytest
 from msgspec.structs import replace
 
+from kvlab.config import ClusterConfig
 from kvlab.design.loader import declared
 from kvlab.lab.captions.anomalies import wrong_answer
 from kvlab.lab.drawing.read_marks import read_mark
@@ -395,6 +396,43 @@ def test_a_write_that_was_never_stored_gets_no_false_excuse(lines, verdict, tmp_
     assert said(declared(path), "put cart:42 milk", *lines, "get cart:42").endswith(verdict)
 
 
+WRITES_TO_TWO = """import kvlab
+
+class Mine(kvlab.Node):
+    promises = ["linearizable"]
+    async def put(self, key, value):
+        await self.each(["n4", "n5"] if key == "b" else ["n1", "n2"], self.keep, key, value)
+    async def get(self, key): return self.store.get(key)
+    async def keep(self, key, value):
+        self.store[key] = value
+"""
+BROKEN, EXCUSED = "broke its promise of linearizable.", "no promise after a server lost its data."
+
+
+def wiped(node):
+    return f"kill {node}", f"restart {node} empty"
+
+
+@pytest.mark.parametrize(
+    ("saves", "lines", "verdict"),
+    [
+        ("", ("put a 1", *wiped("n5")), BROKEN),
+        ("", (*wiped("n3"), "put a 1"), BROKEN),
+        ("", ("put a 1", "put b 1", *wiped("n4"), *wiped("n5")), BROKEN),
+        ("self.disk['count', key] = 1", ("put a 1", "put b 1", *wiped("n5")), BROKEN),
+        ("", ("put a 1", *wiped("n2")), EXCUSED),
+        ("self.disk['term'] = 1", ("put b 1", *wiped("n5"), "put a 1"), EXCUSED),
+        ("self.disk[7] = 1", ("put b 1", *wiped("n5"), "put a 1"), EXCUSED),
+        ("self.disk.log.append(1)", ("put b 1", *wiped("n5"), "put a 1"), EXCUSED),
+        ("self.store['leader'] = 'n1'", ("put b 1", *wiped("n5"), "put a 1"), EXCUSED),
+    ],
+    ids=["empty", "before", "other key", "other counter", "copy", "term", "number", "log", "own key"],
+)
+def test_a_wipe_only_excuses_a_file_if_the_disk_may_have_mattered(saves, lines, verdict, tmp_path):
+    (path := tmp_path / "mine.py").write_text(f"{WRITES_TO_TWO}        {saves}\n")
+    assert said(declared(path), *lines, "get a via n3").endswith(verdict)
+
+
 # -- files ---------------------------------------------------------------------------------------
 
 
@@ -594,6 +632,24 @@ def test_real_nodes_get_the_mark_until_a_redis_client_writes_the_key():
     first, last = asyncio.run(play())
     assert (first.old, first.is_complete) == (1, True)
     assert (last.old, last.is_complete) == (1, False)
+
+
+@pytest.mark.processes
+def test_the_wipe_of_an_empty_disk_is_no_excuse_on_real_nodes(tmp_path):
+    async def play():
+        run = Run(ProcessWorld(ClusterConfig(stage=declared(path), nodes=3)))
+        found = []
+        run.watchers.append(lambda event: isinstance(event, e.AnomalyFound) and found.append(event))
+        try:
+            await run.start()
+            for line in ("put a 1", *wiped("n3"), "get a via n3", "put c 1", *wiped("n2"), "get c via n2"):
+                await run.do(parse_line(line))
+            return [one.detail for one in found]
+        finally:
+            await run.world.close()
+
+    (path := tmp_path / "mine.py").write_text(WRITES_TO_TWO)
+    assert asyncio.run(play()) == ["linearizable", "amnesia"]
 
 
 def test_a_value_that_events_shorten_is_never_called_lost():
