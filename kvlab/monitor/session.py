@@ -423,6 +423,8 @@ class MonitoredSession(ScriptSession):
             history.broken and history.broken[:2] == (missed, situation.breaks) and ruling.excuse in BY_FAULTS
         ):
             return history.broken[2]  # it was missed before this fault began
+        if ruling == ("fault", Fault.DEATH) and situation.is_lost and DATA_LOSS in finder.lost_memories():
+            return Ruling("fault", DATA_LOSS)  # it took more than one dead server
         if ruling.excuse in TEMPORARY and situation.is_lost and (erased := finder.lost_memories()):
             return self._verdict(replace(situation, faults=(*situation.faults, *erased)))
         if ruling.excuse == "recovery" and not situation.is_lost and finder.was_never_stored():

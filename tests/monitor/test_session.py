@@ -372,6 +372,13 @@ def test_a_write_that_dies_with_two_memories_gets_no_temporary_excuse():
     assert said(9, *lines).endswith("makes no promise after so much lost data.")
 
 
+@pytest.mark.long
+def test_a_write_that_dies_with_three_memories_is_not_blamed_on_one_dead_server():
+    writes = ("put cart:42 milk", "partition n2 n4 | n1 n3 n5", "wait 8s", "put cart:42 bread")
+    lines = (*writes, "kill n3", "kill n1", "kill n5", "get cart:42 via n4")
+    assert said(8, *lines).endswith("makes no promise after so much lost data.")
+
+
 KEEPS_THE_FIRST = """import kvlab
 
 class Mine(kvlab.Node):
