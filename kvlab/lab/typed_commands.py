@@ -91,7 +91,7 @@ async def do_line(
 async def _do_command(text: str, driver: Driver, say: Callable[[str], None], why_not: str) -> Step:
     command = parse_line(text)
     if stages.find(driver.config.stage).contexts and driver.config.chance != "named":
-        command = with_one_ann(command)
+        command = with_one_ann(command, driver.model, driver.client)
     if why_not:
         raise UserError(f"{text} doesn't work now: {why_not}")
     if driver.in_past:  # a typo must not delete everything after this moment

@@ -229,6 +229,12 @@ def test_a_line_as_ann_has_the_context_of_the_lines_without_a_name() -> None:
     assert [line for line in lines if line.startswith("Ann gets tea")]
 
 
+def test_a_line_without_a_name_has_anns_context_at_any_server() -> None:
+    lines = printed("put cart:42 milk", "get cart:42", "put cart:42 eggs via n2", "get cart:42", stage=6)
+    assert [line for line in lines if line.startswith("Ann gets eggs")]
+    assert not [line for line in lines if "hadn't seen" in line]
+
+
 def test_an_answer_that_was_not_checked_says_so() -> None:
     lines = printed("get cart:42", "put cart:42 milk ttl=1m", "kill n1", "restart n1", "get cart:42", stage=1)
     assert ["couldn't check" in line for line in lines if line.startswith("Ann gets")] == [False, True]

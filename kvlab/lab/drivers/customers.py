@@ -17,6 +17,7 @@ from kvlab.lab import sample_writes
 from kvlab.messages import NodeId
 from kvlab.script.client import NOTHING, Client
 from kvlab.script.commands import Begin, Command, Delete, Get, Put
+from kvlab.script.noderef import Outside, ReplicaOf
 from kvlab.text.script_words import quoted
 from kvlab.trace.cluster_state import Model
 from kvlab.trace.operation import TracedOperation
@@ -29,15 +30,30 @@ def running(model: Model) -> list[NodeId]:
     return [name for name, node in model.nodes.items() if node.state == "up"]
 
 
-def with_one_ann(command: Command) -> Command:
-    """Turn a request `as ann` into one of the Ann that the keys act for, so both have the same context."""
+def with_one_ann(command: Command, model: Model, client: Client | None) -> Command:
+    """Give each request that the lab calls Ann's the same context: with `as ann` or no name, at any node."""
     request = command.command if isinstance(command, Begin) else command
-    if not isinstance(request, Put | Get | Delete) or (request.name or "").capitalize() != ANN:
+    if not isinstance(request, Put | Get | Delete) or (request.name or ANN).capitalize() != ANN:
         return command
-    request = replace(request, name=None)
     if isinstance(request, Put) and not request.blind and request.only_if is None:
-        request = replace(request, roaming=True)
+        has_roamed = client is not None and client.has_roamed(request.key, _via(request, model))
+        request = replace(request, roaming=request.roaming or has_roamed or bool(request.name))
+    request = replace(request, name=None)
     return Begin(request) if isinstance(command, Begin) else request
+
+
+def _via(request: Put, model: Model) -> NodeId:
+    """Return the node that will get this request, or "" if the model can't tell."""
+    match request.via:
+        case None:
+            nodes = running(model)
+        case ReplicaOf(key, place):
+            nodes = list(replicas_of(model, key)[place - 1 :])
+        case Outside(key):
+            nodes = [node for node in model.nodes if node not in replicas_of(model, key)]
+        case _:
+            nodes = [NodeId(str(request.via))]
+    return next(iter(nodes), NodeId(""))
 
 
 class Customers:
