@@ -198,6 +198,75 @@ def test_loop_that_ends_early_is_compared_in_the_same_turn(tmp_path):
 
 
 @pytest.mark.parametrize(
+    ("name", "order", "winner"),
+    [
+        ("an_old_answer_first", "first `(T+2, 'milk')` from n2, and last `(T+56, 'bread')` from n4", "first"),
+        ("an_old_answer_last", "first `(T+56, 'bread')` from n4, and last `(T+2, 'milk')` from n2", "last"),
+    ],
+)
+def test_answers_are_told_in_the_order_of_their_arrival(name, order, winner, tmp_path):
+    heard, *_, end = reason_of(tmp_path, name, "max(answers.values())", "min(answers.values())")
+    assert order in heard
+    assert f"With the change, `get` returns milk, as in the {winner} answer" in end
+
+
+def test_belief_begins_with_the_peer_and_ends_with_the_comparison_that_decides(tmp_path):
+    old = "return node == self.me or self.uptime() - self.heard[node] < DEAD_MS"
+    new = """quiet = self.uptime() - self.heard[node]
+        if node != self.me and quiet >= DEAD_MS:
+            return False
+        return True"""
+    text = solution_text(7).replace(old, new)
+    first, fork, end = reason_of(tmp_path, "a_quiet_day", "self.beats[self.me] += 1", "pass", text)
+    assert "`self.beats['n4']`" in first
+    assert "where `node` is `'n4'`" in fork
+    assert "`if node != self.me and quiet >= DEAD_MS:`. With the change, the condition is true" in end
+
+
+def test_nested_values_are_told_by_their_items(tmp_path):
+    merge = "def later(a, b):\n    return max(a, b)\n\n\nclass Dynamo"
+    text = solution_text(5).replace("class Dynamo", merge)
+    text = text.replace("= max(answers.values())", "= later(*[[one] for one in answers.values()])[0]")
+    reason = " ".join(reason_of(tmp_path, "an_old_answer_first", "max(a, b)", "min(a, b)", text))
+    assert (
+        "is a list with milk in it (no bread). Without it, it's a list with bread in it (no milk)" in reason
+    )
+
+
+def test_context_is_told_with_what_it_lacks_and_a_dot_with_its_item(tmp_path):
+    first, *_ = reason_of(tmp_path, *CASES["a later condition"])
+    assert "(it doesn't mention n2)" in first
+    assert "`('n2', 1)` is the dot of the milk" in first
+
+
+@pytest.mark.parametrize("left", ["False", "time < mine"])
+def test_value_that_python_skips_is_not_named(left, tmp_path):
+    text = RESENDS.replace("if time < mine:", "if time > mine and value:").replace(
+        "                return\n            if time == mine and value < self.store[key]:\n"
+        "                return\n",
+        "                self.store[key], self.disk[key] = value, time\n            return\n",
+    )
+    first, *_ = reason_of(tmp_path, "writes_on_both_sides", "time > mine and", f"{left} and", text)
+    changed, usual = first.split("Without it")
+    assert ("`value` is" in changed, "`value` is" in usual) == (False, True)
+
+
+def test_harmless_change_names_its_methods_and_says_how_the_cart_got_there(tmp_path):
+    change = "answers.keys().isdisjoint(replicas)", "False"
+    reason = " ".join(reason_of(tmp_path, "a_restart_of_the_stand_ins", *change))
+    assert "as part of `get` on n2" in reason
+    assert re.search(r"Either way, n2 has milk: it stores that in line \d+ while we wait 10 s", reason)
+
+
+def test_nothing_is_told_twice(tmp_path):
+    assert " ".join(reason_of(tmp_path, *CASES["a second round"])).count("on n1, n3 and n5") == 1
+    (tmp_path / "other").mkdir()
+    change = "self.send(peer, self.keep, key, self.store[key], self.disk[key])", "pass"
+    reason = " ".join(reason_of(tmp_path / "other", "a_cut", *change, RESENDS))
+    assert reason.count("sends nothing") == 1
+
+
+@pytest.mark.parametrize(
     ("name", "old", "new", "text", "is_good"),
     [
         pytest.param(*CASES["same condition"], True, id="always the same outcome"),

@@ -26,6 +26,7 @@ STEP_MS = 50
 """The time after a request, for its last messages to arrive."""
 
 CUSTOMERS, WE_WAIT = ("Ann", "Ben"), "We wait"
+ITEMS = ("bread", "eggs", "milk")
 NOTHING, NO_CART, ERROR = "nothing", "no cart", "an error"
 ONLY_REPLICAS, OTHERS_TOO = "only its three replicas", "its three replicas, and others too"
 NOT_ALL_REPLICAS = "not all of its replicas"

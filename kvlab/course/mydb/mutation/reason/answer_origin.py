@@ -2,20 +2,22 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator, Sequence
+from itertools import takewhile
 
 from kvlab.course.mydb.mutation.reason.effects import (
     Line,
-    as_code,
     both,
     call_words,
     capitalized,
     error_name,
-    is_empty,
+    operand_words,
     outcome,
 )
 from kvlab.course.mydb.mutation.reason.propagation import Comparison, last_fork
 from kvlab.course.mydb.mutation.reason.recorded_story import RecordedStory, with_callees
+from kvlab.course.mydb.mutation.reason.values import as_code, by_items, is_empty, items_in
 from kvlab.course.mydb.mutation.story import ERROR, Topic
 from kvlab.errors import listed
 from kvlab.explain.events.event import siblings_in
@@ -26,6 +28,7 @@ from kvlab.explain.recording.value_snapshots import MISSING, changed_part, leave
 
 CALLS_MAX = 3
 """How many calls of a request to tell."""
+HEARD = "when it stops waiting, it has"
 
 Changes = tuple[Assignment | None, Assignment | None]
 
@@ -70,12 +73,15 @@ def _is_harmless(runs: Comparison) -> bool:
 
 
 def _fork_before(runs: Comparison, changed: Execution | None, usual: Execution | None) -> str:
-    """Say where the runs part before the later of these two lines, or else before the other."""
+    """Say where the runs part before the later of these two lines, or else before the other.
+
+    A condition says more than an argument of a call.
+    """
     lines = [Line(run, one) for run, one in ((runs.usual, usual), (runs.changed, changed)) if one]
     latest = max((line.run.part_of(line.execution.step) for line in lines), default=0)
     lines = [line for line in lines if line.run.part_of(line.execution.step) == latest]
     forks = [last_fork(runs, line) for line in lines if not _is_harmless(runs)]
-    return max(forks, key=len, default="")
+    return max(forks, key=lambda fork: ("the condition is" in fork, len(fork)), default="")
 
 
 def _fork_before_changes(runs: Comparison, changes: Changes) -> str:
@@ -161,10 +167,11 @@ def _last_request(runs: Comparison, change: Sequence[str]) -> Iterator[str]:
     if changed is None or usual is None:  # kvlab has answered in place of the file
         yield from change
         return
-    calls = _calls(runs.changed, requests[0]), _calls(runs.usual, requests[1])
+    heard = [answer for run in (runs.changed, runs.usual) for answer in _answers(_rounds(run))]
+    words = _answer_words(heard, requests[0])
+    calls = _calls(runs.changed, words), _calls(runs.usual, words)
     copies = [*_copies_before_a_read(runs, changed, usual)] if requests[0].is_a_read else []
-    idle = f"{_method_on(requests[0])} waits for no call"
-    called = both(calls[0] or idle, calls[1] or idle) if any(calls) else ""
+    called = _both_calls(_method_on(requests[0]), *calls)
     ends = _last_line(changed), _last_line(usual)
     refusals = [one if one.statement.kind is StatementKind.RAISE else None for one in ends]
     fork = ""
@@ -179,11 +186,17 @@ def _last_request(runs: Comparison, change: Sequence[str]) -> Iterator[str]:
         yield from (*change, *copies, called, fork)
     else:  # a run has ended before its calls
         yield from (*change, *copies, fork, called)
-    yield both(_end(runs.changed, changed), _end(runs.usual, usual))
+    yield both(
+        _end(runs.changed, changed) + _source_of_the_result(runs.changed),
+        _end(runs.usual, usual) + _source_of_the_result(runs.usual),
+    )
 
 
 def _copies_before_a_read(runs: Comparison, changed: Call, usual: Call) -> Iterator[str]:
-    """Tell of a node that both reads hear from, and whose copies differ. Or of the only node."""
+    """Tell of a node that both reads hear from, and whose copies differ. Or of the only node.
+
+    If the change is harmless, tell of one that has what the customer gets.
+    """
     heard = _heard_in(changed) & _heard_in(usual)
     for node in sorted(heard) or [changed.step.node]:
         changes = (
@@ -194,7 +207,8 @@ def _copies_before_a_read(runs: Comparison, changed: Call, usual: Call) -> Itera
         if is_alone and _copy(changes[0]) == _copy(changes[1]) and not _is_harmless(runs):
             # The read itself may evict the cart.
             changes = runs.changed.last_change_of_the_cart(node), runs.usual.last_change_of_the_cart(node)
-        if _copy(changes[0]) != _copy(changes[1]) or is_alone:
+        has_the_answer = listed(_copy(changes[0]) or ["nothing"]) == runs.changed.played.ending.answer
+        if _copy(changes[0]) != _copy(changes[1]) or is_alone or (has_the_answer and _is_harmless(runs)):
             yield from _store(runs, node, changes)
             return
 
@@ -204,9 +218,9 @@ def _heard_in(call: Call) -> set[str]:
     return {answer.step.node for one in inside for answer in one.heard}
 
 
-def _calls(run: RecordedStory, request: Request) -> str:
-    """Tell the coordinator's calls that want an answer. Those of one line and method are told together."""
-    first = request.steps[0]
+def _rounds(run: RecordedStory) -> list[list[CallMessage]]:
+    """Return the calls of the last request that want an answer. Those of one line and method are a round."""
+    first = run.requests[-1].steps[0]
     rounds: dict[tuple[int, str], list[CallMessage]] = {}
     for call in run.record.messages:
         step = call.step
@@ -217,36 +231,86 @@ def _calls(run: RecordedStory, request: Request) -> str:
             and (step.node, step.op) == (first.node, first.op)
         ):
             rounds.setdefault((call.by.statement.line, call.method), []).append(call)
-    told = [f"{call_words(run, calls)}, and {_heard(calls, request)}" for calls in rounds.values()]
-    if len(told) > CALLS_MAX:
-        told[CALLS_MAX:] = ["makes more calls"]
-    return f"{_method_on(request)} {'. It also '.join(told)}" if told else ""
+    return [*rounds.values()]
+
+
+def _answers(rounds: Sequence[Sequence[CallMessage]]) -> list[CallMessage]:
+    """Return those that the coordinator has waited for."""
+    calls = (call for calls in rounds for call in calls)
+    return [one for call in calls if call.by for one in call.by.heard if one.question is call]
+
+
+def _calls(run: RecordedStory, words: dict[CallMessage, str]) -> list[str]:
+    """Tell each round in two clauses: where its calls go, and the answers. `words` has those of each."""
+    clauses = []
+    for place, calls in enumerate(_rounds(run)):
+        if place == CALLS_MAX:
+            return [*clauses, "it makes more calls"]
+        clauses.append(f"{'it also ' * bool(place)}{call_words(run, calls)}")
+        clauses.append(f"{HEARD} {_heard(run, _answers([calls]), words)}")
+    return clauses
+
+
+def _both_calls(method: str, changed: list[str], usual: list[str]) -> str:
+    """Tell the clauses with which both runs begin only once."""
+    if not changed and not usual:
+        return ""
+    ones, others = (
+        [f"{method} {next(iter(told), 'waits for no call')}", *told[1:]] for told in (changed, usual)
+    )
+    shared = len([*takewhile(lambda pair: pair[0] == pair[1], zip(ones, others, strict=False))])
+    start, *rests = (_joined(told) for told in (ones[:shared], ones[shared:], others[shared:]))
+    sentences = [both(start, start)] if start else []
+    if any(rests):
+        sentences.append(both(*(rest or "it waits for no other call" for rest in rests)))
+    return " ".join(sentences)
+
+
+def _joined(clauses: Sequence[str]) -> str:
+    later = (f", and {one}" if one.startswith(HEARD) else f". {capitalized(one)}" for one in clauses[1:])
+    return "".join([*clauses[:1], *later])
 
 
 def _method_on(request: Request) -> str:
     return f"`{request.steps[0].method}` on {request.steps[0].node}"
 
 
-def _heard(calls: Sequence[CallMessage], request: Request) -> str:
-    answers = {
-        answer.step.node: answer
-        for call in calls
-        for answer in (call.by.heard if call.by else ())
-        if answer.question is call
-    }
-    senders: dict[str, list[str]] = {}
-    for node, answer in sorted(answers.items()):
-        senders.setdefault(_answer_words(answer, request), []).append(node)
-    told = [f"{what} from {listed(nodes)}" for what, nodes in senders.items()]
-    return f"when it stops waiting, it has {', and '.join(told) or 'no answer'}"
+def _heard(run: RecordedStory, answers: Sequence[CallMessage], words: dict[CallMessage, str]) -> str:
+    """Tell the answers. If they differ, tell them in the order in which they have arrived."""
+    if len({words[one] for one in answers}) == 1:
+        return f"{words[answers[0]]} from {listed(sorted({one.step.node for one in answers}))}"
+    told = [f"{words[one]} from {one.step.node}" for one in sorted(answers, key=run.arrival_ms)]
+    if not _have_an_order(run, answers):
+        return ", and ".join(told) or "no answer"
+    return f"{len(told)} answers: first {', then '.join(told[:-1])}, and last {told[-1]}"
 
 
-def _answer_words(answer: CallMessage, request: Request) -> str:
-    if answer.is_error:
-        return "an error"
-    if answer.data is None and not request.is_a_read:
-        return "an answer"
-    return "an empty answer" if is_empty(answer.data) else as_code(answer.data)
+def _have_an_order(run: RecordedStory, answers: Sequence[CallMessage]) -> bool:
+    return len({*map(run.arrival_ms, answers)} - {math.inf}) == len(answers) > 1
+
+
+def _answer_words(answers: Sequence[CallMessage], request: Request) -> dict[CallMessage, str]:
+    words = {}
+    for answer, items in zip(answers, by_items([one.data for one in answers]), strict=True):
+        if answer.is_error:
+            words[answer] = "an error"
+        elif items:
+            words[answer] = listed(items_in(answer.data))
+        elif answer.data is None and not request.is_a_read:
+            words[answer] = "an answer"
+        else:
+            words[answer] = "an empty answer" if is_empty(answer.data) else as_code(answer.data)
+    return words
+
+
+def _source_of_the_result(run: RecordedStory) -> str:
+    """Say if only the first or only the last answer has the items that a read returns."""
+    answers = sorted(_answers(_rounds(run)), key=run.arrival_ms)
+    items = [listed(items_in(one.data) or ["nothing"]) for one in answers]
+    result = run.played.ending.answer
+    if not _have_an_order(run, answers) or items.count(result) != 1 or result in items[1:-1]:
+        return ""
+    return f", as in the {'first' if result == items[0] else 'last'} answer that it has waited for"
 
 
 def _last_line(call: Call) -> Execution:
@@ -283,11 +347,32 @@ def _belief(runs: Comparison, peer: str) -> Iterator[str]:
         return
     news = _last_news(changed, peer), _last_news(usual, peer)
     yield _fork_before_changes(runs, news)
-    ends = (
-        outcome(Line(run, call.executions[-1])) or f"`{call.function.name}` returns {as_code(call.result)}"
-        for run, call in ((runs.changed, changed), (runs.usual, usual))
-    )
-    yield f"In the end, we ask {changed.step.node} about {peer}. {both(*ends)}"
+    lines = Line(runs.changed, _deciding_line(changed)), Line(runs.usual, _deciding_line(usual))
+    cited = [run.cite(one) for run, one in lines]
+    ends = [_decision(line, call) for line, call in zip(lines, (changed, usual), strict=True)]
+    asked = f"In the end, we ask {changed.step.node} about {peer}"
+    if cited[0] == cited[1]:
+        yield f"{asked}, and it runs {cited[0]}. {both(*ends)}"
+    else:
+        yield f"{asked}. {both(f'it runs {cited[0]}, and {ends[0]}', f'it runs {cited[1]}, and {ends[1]}')}"
+
+
+def _deciding_line(call: Call) -> Execution:
+    """Return the last line of a call that decides on values we can name, also in a function that it calls."""
+    for one in reversed(call.executions):
+        if one is call.executions[-1] or one.statement.kind is StatementKind.CONDITION:
+            inner = [each for each in one.callees if type(each.result) is bool and each.executions]
+            if inner:
+                return _deciding_line(inner[-1])
+            if operand_words(one):
+                return one
+    return call.executions[-1]
+
+
+def _decision(line: Line, question: Call) -> str:
+    said, result = outcome(line), f"`{question.function.name}` returns {as_code(question.result)}"
+    is_the_return = line.execution is question.executions[-1] and line.execution.enters is None
+    return said if said and is_the_return else ", and ".join(filter(None, [said, result]))
 
 
 def _last_question(run: RecordedStory) -> Call | None:

@@ -11,6 +11,7 @@ from kvlab.course.mydb.mutation.reason.propagation import Comparison
 from kvlab.course.mydb.mutation.reason.recorded_story import RecordedStory, record_story
 from kvlab.course.mydb.mutation.reason.relevant_difference import relevant_differences
 from kvlab.course.mydb.mutation.reason.same_outcome import same_outcome
+from kvlab.course.mydb.mutation.reason.values import with_dots_named
 from kvlab.course.mydb.mutation.runs import Runs
 from kvlab.course.mydb.mutation.situations import Situation
 from kvlab.course.mydb.mutation.story import Topic
@@ -54,9 +55,10 @@ def _compared(changed: RecordedStory, usual: RecordedStory, line: int) -> Reason
     else:
         relevant = [] if is_harmless else relevant_differences(runs, answering_lines(runs), line)
         told = relevant or [first]
-        runs = runs._replace(first=told[-1].at)
         change, is_complete = [one.words for one in told], bool(relevant)
-    return Reason(tuple(filter(None, way_to_the_answer(runs, change))), is_complete)
+        runs = runs._replace(first=told[-1].at, told=" ".join(change))
+    steps = filter(None, way_to_the_answer(runs, change))
+    return Reason(tuple(with_dots_named(steps, (changed, usual))), is_complete)
 
 
 def _recorded(runs: Runs, mutant: Mutant | None, situation: Situation) -> RecordedStory | NoSteps:

@@ -12,6 +12,16 @@ from typing import Any, NamedTuple
 
 from kvlab.course.mydb.harness import CART
 from kvlab.course.mydb.mutation.reason.recorded_story import RecordedStory, with_callees
+from kvlab.course.mydb.mutation.reason.short_circuit import skipped_names, skipped_parts
+from kvlab.course.mydb.mutation.reason.values import (
+    ROOM,
+    Pair,
+    as_code,
+    as_two_values,
+    by_items,
+    differ,
+    in_words,
+)
 from kvlab.errors import listed
 from kvlab.explain.analysis.expression_values import operands
 from kvlab.explain.recording.source_index import StatementKind
@@ -20,12 +30,8 @@ from kvlab.explain.recording.value_snapshots import MISSING, Field, changed_part
 from kvlab.explain.text.times import spoken
 from kvlab.explain.text.words import call_text, fits, full_text, name_of, short
 
-ROOM = 70
-"""About how many characters a value gets."""
 CALL_ROOM = 40
 OPERANDS_MAX, EFFECTS_MAX = 3, 2
-
-Pair = tuple[str, str]
 
 
 class Line(NamedTuple):
@@ -61,39 +67,6 @@ def capitalized(words: str) -> str:
     return words[:1].upper() + words[1:]
 
 
-def as_code(value: Any, room: int = ROOM) -> str:
-    return f"`{short(value, room, frozenset([CART]))}`"
-
-
-def is_empty(value: Any) -> bool:
-    """Return whether it's a container with nothing in it but empty containers."""
-    if isinstance(value, dict):
-        return not value
-    return isinstance(value, list | tuple | set | frozenset) and all(map(is_empty, value))
-
-
-def in_words(value: Any, room: int = ROOM) -> str:
-    """Write a value. If it has only brackets, or brackets and numbers, also say what it is."""
-    code = as_code(value, room)
-    if is_empty(value):
-        return f"a {type(value).__name__} of empty parts, {code}" if value else "empty"
-    if type(value) in (list, set) and all(type(one) is int for one in value):
-        return f"a {type(value).__name__} of {len(value)} number{'s' * (len(value) > 1)}, {code}"
-    return code
-
-
-def as_two_codes(one: Any, other: Any) -> Pair:
-    """Write two values, with more room if their difference would get lost otherwise."""
-    room = 2 * ROOM if as_code(one, 2 * ROOM) != as_code(other, 2 * ROOM) else 4 * ROOM
-    words = in_words(one, room), in_words(other, room)
-    return words if words[0] != words[1] else (as_code(one, room), as_code(other, room))
-
-
-def differ(one: Any, other: Any) -> bool:
-    """Compare by text, because each run has its own classes and functions."""
-    return full_text(one) != full_text(other)
-
-
 def effects(changed: Line, usual: Line, *, began_alike: bool = True) -> list[Pair]:
     """Return what these did differently, the most telling first.
 
@@ -121,9 +94,8 @@ def condition(changed: Line, usual: Line) -> Pair | None:
 
 
 def _outcomes(changed: Line, usual: Line) -> Pair:
-    if operand_words(changed.execution) == operand_words(usual.execution):
-        return outcome(changed), _bare_outcome(usual)
-    return outcome(changed), outcome(usual)
+    first, second = two_operand_words(changed.execution, usual.execution)
+    return _outcome(changed, first), _outcome(usual, [] if first == second else second)
 
 
 def _first_of_the_body(line: Line) -> str:
@@ -134,7 +106,13 @@ def _first_of_the_body(line: Line) -> str:
 
 def outcome(line: Line) -> str:
     """Say how a header or a `return` has ended, and with which values. Return "" for any other line."""
-    said, values = _bare_outcome(line), operand_words(line.execution)
+    return _outcome(line, operand_words(line.execution))
+
+
+def _outcome(line: Line, values: Sequence[str]) -> str:
+    said = _bare_outcome(line)
+    if not values:
+        values = [f"Python skips `{ast.unparse(part)}`" for part in skipped_parts(line.execution)]
     return f"{said} ({', '.join(values)})" if said and values else said
 
 
@@ -161,19 +139,34 @@ def _called(call: Call) -> str:
 
 def operand_words(execution: Execution) -> list[str]:
     """Name a few of the values that a line has looked at."""
+    return _named([*_telling_operands(execution)][:OPERANDS_MAX])
+
+
+def two_operand_words(one: Execution, other: Execution) -> tuple[list[str], list[str]]:
+    """Name those of two executions. Values that differ get different words."""
+    ones, others = ([*_telling_operands(each)][:OPERANDS_MAX] for each in (one, other))
+    told = _named([*ones, *others])
+    return told[: len(ones)], told[len(ones) :]
+
+
+def _named(values: Sequence[tuple[str, Any]]) -> list[str]:
+    told = zip(values, by_items([value for _, value in values]), strict=True)
+    return [f"`{name}` is {items or in_words(value, 2 * ROOM)}" for (name, value), items in told]
+
+
+def _telling_operands(execution: Execution) -> Iterator[tuple[str, Any]]:
     if execution.is_later_turn:  # its list was made in the first turn
-        return []
+        return
     is_a_condition = execution.statement.kind is StatementKind.CONDITION
     whole = [part.value if isinstance(part, ast.Return) else part for part in execution.statement.parts]
     in_the_call = execution.call.arguments if "(" in _called(execution.call) else {}
     known = ["self.me", *(in_the_call if execution.statement.kind is StatementKind.RETURN else ())]
-    told = []
+    left_out = {*known, *skipped_names(execution)}
     for name, value in operands(execution).items():
         is_the_result = any(part is not None and ast.unparse(part) == name for part in whole)
         says_nothing = is_the_result and (type(value) is bool or not is_a_condition)
-        if not says_nothing and name not in known and differ(value, CART) and fits(value, 2 * ROOM):
-            told.append(f"`{name}` is {in_words(value, 2 * ROOM)}")
-    return told[:OPERANDS_MAX]
+        if not says_nothing and name not in left_out and differ(value, CART) and fits(value, 2 * ROOM):
+            yield name, value
 
 
 def call_words(run: RecordedStory, calls: Sequence[CallMessage]) -> str:
@@ -204,7 +197,7 @@ def messages(changed: Line, usual: Line) -> Pair | None:
             return before + first, second
         for arguments in zip(one.data, other.data, strict=False):
             if differ(*arguments):
-                codes = as_two_codes(*arguments)
+                codes = as_two_values(*arguments)
                 return f"{first}, and one argument is {codes[0]}", f"that argument is {codes[1]}"
     return None
 
@@ -239,12 +232,16 @@ def _result(changed: Line, usual: Line) -> Pair | None:
     if not (changed.is_the_last and usual.is_the_last and differ(one.result, other.result)):
         return None
     path, *parts = changed_part(one.result, other.result)
+    has_items = any(by_items([one.result, other.result]))
     if path and len(full_text(one.result) + full_text(other.result)) > 2 * ROOM:
-        first, second = (as_code(part) if part is not MISSING else "nothing" for part in parts)
+        first, second = (
+            "nothing" if part is MISSING else items or as_code(part)
+            for part, items in zip(parts, by_items(parts), strict=True)
+        )
         return f"the result of {_called(one)} has {first} in `{_path_text(path)}`", f"it has {second} there"
-    if outcome(changed) and _bare_outcome(changed) != _bare_outcome(usual):
+    if not has_items and outcome(changed) and _bare_outcome(changed) != _bare_outcome(usual):
         return _outcomes(changed, usual)
-    first, second = as_two_codes(one.result, other.result)
+    first, second = as_two_values(one.result, other.result)
     return f"the result of {_called(one)} is {first}", f"it's {second}"
 
 
@@ -259,9 +256,11 @@ def _variables(changed: Line, usual: Line, *, began_alike: bool) -> Iterator[Pai
         one, other = ones.get(name, before.get(name)), others.get(name, before.get(name))
         if not differ(one, other):
             continue
-        path, one, other = changed_part(one, other)
+        path: list[object] = []
+        if not all(by_items([one, other])):
+            path, one, other = changed_part(one, other)
         entry = name + _path_text(path)
-        first, second = as_two_codes(one, other)
+        first, second = as_two_values(one, other)
         if (first, second) not in told:
             told.add((first, second))
             kept = f"the line doesn't change `{entry}`"

@@ -9,8 +9,9 @@ from itertools import takewhile
 from typing import NamedTuple
 
 from kvlab.course.mydb.mutation.listing import names_in
-from kvlab.course.mydb.mutation.reason.effects import Line, Pair, both, capitalized, effects
+from kvlab.course.mydb.mutation.reason.effects import Line, both, capitalized, effects
 from kvlab.course.mydb.mutation.reason.recorded_story import RecordedStory
+from kvlab.course.mydb.mutation.reason.values import Pair
 from kvlab.explain.recording.source_index import SourceIndex
 from kvlab.explain.recording.steps import Execution
 

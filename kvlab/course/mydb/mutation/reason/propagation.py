@@ -12,15 +12,14 @@ from typing import NamedTuple
 
 from kvlab.course.mydb.mutation.reason.effects import (
     Line,
-    Pair,
     both,
     capitalized,
     condition,
-    differ,
     messages,
-    operand_words,
+    two_operand_words,
 )
 from kvlab.course.mydb.mutation.reason.recorded_story import RecordedStory
+from kvlab.course.mydb.mutation.reason.values import Pair, differ
 from kvlab.explain.analysis.expression_values import operands
 from kvlab.explain.recording.steps import Execution
 
@@ -30,6 +29,8 @@ class Comparison(NamedTuple):
     usual: RecordedStory
     first: Execution | None
     """The last execution of the changed line that the reason tells of, in the changed file's run."""
+    told: str = ""
+    """What the reason says about the changed line."""
 
     def other(self, run: RecordedStory) -> RecordedStory:
         return self.usual if run is self.changed else self.changed
@@ -49,14 +50,15 @@ def last_fork(runs: Comparison, answer: Line) -> str:
             twins = [_exit_after(twin) or twin for twin in twins]
         if guarded is not None and any(twin.enters == link.enters for twin in twins):
             break  # then something else than this header has stopped the other run
-        twin = max(twins, key=lambda twin: _likeness(link, twin))
+        twin = max(twins, key=lambda twin: _likeness(link, twin, run.peer))
         lines = Line(run, _same_turn(link, twin) if guarded else link), Line(other, twin)
         changed, usual = lines if run is runs.changed else lines[::-1]
         if guarded is not None:
             return _at_a_header(runs, changed, usual, guarded)
         pair = messages(changed, usual) if link.sent else _other_variable(changed, usual)
         if pair is not None:
-            return "" if changed.execution is runs.first else f"{_where(changed)} {both(*pair)}"
+            is_told = changed.execution is runs.first or both(*pair) in runs.told
+            return "" if is_told else f"{_where(changed, usual)} {both(*pair)}"
         missed = None
     return _only_in_one_run(runs, Line(run, missed), is_dated=True) if missed else ""
 
@@ -81,21 +83,32 @@ def _at_a_header(runs: Comparison, changed: Line, usual: Line, guarded: Line) ->
         header = changed if guarded.run is changed.run else usual
         is_told = pair is not None and header.execution.enters and header.following is guarded.execution
         return "" if is_told else _only_in_one_run(runs, guarded, is_dated=True)
-    return f"{_where(changed)} {both(*pair)} {_only_in_one_run(runs, guarded, is_dated=False)}"
+    return f"{_where(changed, usual)} {both(*pair)} {_only_in_one_run(runs, guarded, is_dated=False)}"
 
 
 def _other_variable(changed: Line, usual: Line) -> Pair | None:
     """If a line changes other variables in each run, as when it evicts another cart, say what it has seen."""
     ones, others = ({change.variable for change in line.execution.changes} for line in (changed, usual))
-    seen = operand_words(changed.execution), operand_words(usual.execution)
+    seen = two_operand_words(changed.execution, usual.execution)
     if ones == others or not all(seen) or seen[0] == seen[1]:
         return None
     return ", and ".join(seen[0]), ", and ".join(seen[1])
 
 
-def _where(line: Line) -> str:
-    run, execution = line
-    return f"{capitalized(run.when(execution.step))}, {execution.node} runs {run.cite(execution)}."
+def _where(changed: Line, usual: Line) -> str:
+    """Say when a line runs. If a variable has the peer that the question is about, name that too."""
+    run, execution = changed
+    names = _variables_with(execution, run.peer) & _variables_with(usual.execution, run.peer)
+    about = f", where `{min(names)}` is `'{run.peer}'`" if names else ""
+    return f"{capitalized(run.when(execution.step))}, {execution.node} runs {run.cite(execution)}{about}."
+
+
+def _variables_with(execution: Execution, server: str) -> set[str]:
+    """Return the local variables whose value is this server's name when the line begins."""
+    values = dict(execution.call.arguments)
+    for earlier in execution.call.executions[: execution.place]:
+        values |= earlier.assigned
+    return {name for name, value in values.items() if server and isinstance(value, str) and value == server}
 
 
 def _only_in_one_run(runs: Comparison, line: Line, *, is_dated: bool) -> str:
@@ -125,13 +138,14 @@ def _twins_in_similar_calls(line: Line, other: RecordedStory) -> list[Execution]
     return [twin for twin in twins_of(line, other) if shared.get(twin.call, most) == most]
 
 
-def _likeness(one: Execution, twin: Execution) -> tuple[bool, int, float]:
+def _likeness(one: Execution, twin: Execution, peer: str) -> tuple[bool, bool, int, float]:
     """Return a key that is greatest for the twin that does the same job."""
     theirs = operands(twin)
     equal = [
         name for name, value in operands(one).items() if name in theirs and not differ(value, theirs[name])
     ]
-    return _job(one) == _job(twin), len(equal), -abs(one.step.ms - twin.step.ms)
+    is_about_the_same = _variables_with(one, peer) == _variables_with(twin, peer)
+    return _job(one) == _job(twin), is_about_the_same, len(equal), -abs(one.step.ms - twin.step.ms)
 
 
 def _job(execution: Execution) -> tuple[str, set[str]]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Iterator
@@ -11,7 +12,7 @@ from pathlib import Path
 from kvlab.course import restrictions
 from kvlab.course.mydb.harness import CART
 from kvlab.course.mydb.mutation.runs import Played
-from kvlab.course.mydb.mutation.story import as_a_time
+from kvlab.course.mydb.mutation.story import Topic, as_a_time
 from kvlab.explain.no_steps import ANOTHER_WAY, TOO_COSTLY, NoSteps
 from kvlab.explain.pipeline import replay_of
 from kvlab.explain.recording.record import ROUTINE_EXECUTIONS_MAX, THRIFTY_FROM, Effort, Record
@@ -88,6 +89,19 @@ class RecordedStory:
         last = self.record.latest(node).get(Variable("store", CART))
         changes = last.with_earlier() if last else ()
         return next((one for one in changes if before is None or one.step.index < before.index), None)
+
+    def arrival_ms(self, answer: CallMessage) -> float:
+        """Return when an answer has arrived, or infinity. That of a node to itself doesn't travel."""
+        if answer.question and answer.question.step.node == answer.step.node:
+            return answer.step.ms
+        transits = (one for one in self.record.transits.values() if one.message is answer)
+        return min((ms for one in transits for ms in one.arrivals_ms), default=math.inf)
+
+    @property
+    def peer(self) -> str:
+        """The server that a question about a belief asks about, or ""."""
+        ending = self.played.ending
+        return ending.subjects[0] if ending.topic is Topic.BELIEF else ""
 
     def receivers(self, message: CallMessage) -> list[str]:
         """Return the nodes that a call was sent to, whether or not it has arrived."""

@@ -10,11 +10,13 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Iterable, Iterator, Sequence
 
-from kvlab.course.mydb.mutation.reason.effects import Line, differ, effects
+from kvlab.course.mydb.mutation.reason.effects import Line, effects
 from kvlab.course.mydb.mutation.reason.first_difference import Difference, difference_at, touched_lines
 from kvlab.course.mydb.mutation.reason.propagation import Comparison, headers_of, inputs_of, twins_of
+from kvlab.course.mydb.mutation.reason.values import differ
 from kvlab.explain.analysis.expression_values import operands
 from kvlab.explain.recording.steps import Execution
+from kvlab.explain.recording.value_snapshots import changed_part
 
 
 def relevant_differences(runs: Comparison, answers: Sequence[Line], line: int) -> list[Difference]:
@@ -23,7 +25,7 @@ def relevant_differences(runs: Comparison, answers: Sequence[Line], line: int) -
     Of two in the same part of the story, one is enough.
     """
     found = [_first_of(runs, _slice([one], is_wide=False), line) for one in answers]
-    if not any(found):
+    if not any(found) or runs.changed.peer:  # news of a peer may come by way of other servers
         wide = sorted(
             _slice(answers, is_wide=True), key=lambda one: (one.execution.step.ms, one.execution.index)
         )
@@ -33,16 +35,29 @@ def relevant_differences(runs: Comparison, answers: Sequence[Line], line: int) -
 
 
 def _first_of(runs: Comparison, candidates: Iterable[Line], line: int) -> Difference | None:
-    """Return the first execution of the changed line that gets the same values, but does something else."""
+    """Return the first execution of the changed line that gets the same values, but does something else.
+
+    If the question is about a peer, begin with the executions that are about it too.
+    """
     lines = touched_lines(runs.usual.record.log.source, line)
-    for one in candidates:
-        if one.execution.statement.line not in lines and one.execution is not runs.first:
-            continue
+    touched = (
+        one for one in candidates if one.execution.statement.line in lines or one.execution is runs.first
+    )
+    for one in sorted(touched, key=_distance_from_the_peer):
         if twin := _twin(one, runs):
             changed, usual = (one, twin) if one.run is runs.changed else (twin, one)
             if found := effects(changed, usual, began_alike=changed.execution is runs.first):
                 return difference_at(changed, found, line)
     return None
+
+
+def _distance_from_the_peer(line: Line) -> tuple[bool, bool]:
+    """Return a key that is least for a line that uses the peer's name, and then for one that runs on it."""
+    peer, one = line.run.peer, line.execution
+    if not peer:
+        return False, False
+    keys = [key for change in one.changes for key in changed_part(change.old, change.new)[0]]
+    return peer not in [*keys, *operands(one).values()], one.node != peer
 
 
 def _slice(answers: Iterable[Line], *, is_wide: bool) -> Iterator[Line]:

@@ -33,7 +33,8 @@ def same_outcome(runs: Comparison, line: int) -> list[str]:
     ]
     times = "once in this story, and" if len(usual) == 1 else f"{len(usual)} times in this story, and always"
     return [
-        f"The changed line {line} runs {times} has the same result as the old line.",
+        f"The changed line {line}, in `{usual[0].execution.call.function.name}`, runs {times} has the same "
+        "result as the old line.",
         *told,
         "So the change has no effect here: the servers go on with the same lines as without it.",
     ]
@@ -56,4 +57,8 @@ def _outcome(line: Line) -> str:
 
 def _where(run: RecordedStory, alike: list[Execution]) -> str:
     whens = dict.fromkeys(run.when(one.step) for one in alike)
-    return f"{capitalized(' and '.join(whens))}, it runs on {listed(sorted({one.node for one in alike}))}"
+    nodes: dict[str, set[str]] = {}
+    for one in alike:
+        nodes.setdefault(one.call.root.function.name, set()).add(one.node)
+    places = (f"as part of `{method}` on {listed(sorted(nodes[method]))}" for method in nodes)
+    return f"{capitalized(' and '.join(whens))}, it runs {', and '.join(places)}"
