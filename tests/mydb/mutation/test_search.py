@@ -245,6 +245,34 @@ def test_harmless_change_names_a_story_in_which_it_matters(monkeypatch):
 
 
 @pytest.mark.long
+def test_harmless_change_names_a_story_of_an_earlier_chapter_if_it_matters_only_there(monkeypatch):
+    line = "if dot in siblings or not has_seen(seen, dot):"
+    merge = f"""def merged(*copies):
+    kept, context = {{}}, NOTHING
+    for siblings, seen in copies:
+        old, kept = kept, {{dot: one for dot, one in siblings.items() if not has_seen(context, dot)}}
+        for dot in old:
+            {line}
+                kept[dot] = old[dot]
+        context = joined(context, seen)
+    return dict(sorted(kept.items())), context
+
+
+class Dynamo"""
+    text = solution_text(6).replace("def merged(", "def unused(").replace("class Dynamo", merge)
+    only_these(monkeypatch, text, (line, "if False or not has_seen(seen, dot):"), (line, "if True:"))
+    (harmless,) = [one for one in about(6, text).questions if not one.goes_wrong]
+    assert harmless.account[-1].endswith("There, it's “no cart” with the change, and “milk” without it.")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("seed", "123")
+def test_shortest_story_that_shows_the_damage_is_asked(seed, monkeypatch):
+    only_these(monkeypatch, solution_text(7), ("self.beats[self.me] += 1", "pass"))
+    assert about(7, seed=seed, count=1).questions[0].story == ("We wait 5 s.",)
+
+
+@pytest.mark.long
 @pytest.mark.parametrize("seed", "123456")
 def test_change_is_not_called_harmless_if_it_does_damage_that_the_question_leaves_out(seed, monkeypatch):
     only_these(

@@ -127,13 +127,20 @@ class _Search:
         self._runs, self._basic, self._random = runs, basic, random
         lines = sorted(mutants, key=self._rank)
         self._mutants = {line: self._shuffled(mutants[line])[:MUTANTS_MAX] for line in lines}
-        self._situations = {line: self._shuffled(self._through(line, own)) for line in self._mutants}
+        self._situations = {
+            line: sorted(self._shuffled(self._through(line, own)), key=self._length) for line in self._mutants
+        }
         self._asked: list[_Candidate] = []
         self._reasons: dict[_Candidate, Reason] = {}
 
     def _rank(self, line: int) -> float:
         """A line that also runs in the basic situations is less likely to be about this chapter."""
         return self._random.random() + len(self._through(line, self._basic)) / (len(self._basic) or 1)
+
+    def _length(self, situation: Situation) -> int:
+        """Count its sentences. A longer story may have a fault that the answer doesn't depend on."""
+        played = self._runs.played(None, situation)
+        return len(played.sentences) if played else 0
 
     def _shuffled(self, items: Sequence[T]) -> list[T]:
         return self._random.sample(items, len(items))
@@ -188,7 +195,7 @@ class _Search:
         if any(map(self._goes_the_usual_way, free)) and (killed := self._first_killed(free[0].mutant.line)):
             free.sort(key=lambda one: one.situation != killed.situation)  # that story can end both ways
             for one in filter(self._survives, free):
-                harmed = self._first_killed(one.mutant.line, one.mutant)
+                harmed = self._first_killed(one.mutant.line, one.mutant) or self._basic_harm(one.mutant)
                 # That search may have given the mutant up.
                 if self._is_usual(one) and (reason := self._good_reason(one)):
                     yield _Chosen(one, reason, harmed and harmed.situation)
@@ -214,6 +221,13 @@ class _Search:
     def _first_killed(self, line: int, mutant: Mutant | None = None) -> _Candidate | None:
         pairs = (one for one in self._pairs(line) if mutant in (None, one.mutant))
         return next(filter(self._is_killed, pairs), None)
+
+    def _basic_harm(self, mutant: Mutant) -> _Candidate | None:
+        """Return the shortest story of an earlier chapter in which it gives another answer."""
+        situations = sorted(self._through(mutant.line, self._basic), key=self._length)
+        pairs = (_Candidate(mutant, one) for one in situations)
+        harmed = (one for one in pairs if self._runs.answer(*one) not in (None, one.situation.usual))
+        return next(filter(self._is_fair, harmed), None)
 
     def _is_usual(self, one: _Candidate) -> bool:
         return self._runs.answer(*one) == one.situation.usual
