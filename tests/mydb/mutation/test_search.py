@@ -65,6 +65,8 @@ STORIES = {
     "have in its `store` now? milk | eggs | eggs and milk | nothing",
     "a_cut_cable": "The cable between n2 and n4 is cut. We wait 5 s. What does `alive` on "
     "n2 say about n4 now? alive | dead",
+    "replicas_that_agree": "Ann writes milk at n2. We wait 5 s. We watch the network for the next 5 s. While "
+    "we watch, does milk travel from one server to another? yes | no",
     "a_write_after_two_deaths": "n2 and n4 die. We wait 5 s. Ann writes milk at n5. What does she hear? "
     "ok | failed | unknown",
     "a_write_during_a_handoff": "n2 and n4 die. We wait 5 s. Ann writes milk at n5. Ann writes bread at n5, "

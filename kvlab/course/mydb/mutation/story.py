@@ -25,7 +25,7 @@ FIRST_WITH_SIBLINGS = 6
 STEP_MS = 50
 """The time after a request, for its last messages to arrive."""
 
-CUSTOMERS, WE_WAIT = ("Ann", "Ben"), "We wait"
+CUSTOMERS, WE = ("Ann", "Ben"), "We "
 ITEMS = ("bread", "eggs", "milk")
 NOTHING, NO_CART, ERROR = "nothing", "no cart", "an error"
 ONLY_REPLICAS, OTHERS_TOO = "only its three replicas", "its three replicas, and others too"
@@ -64,12 +64,13 @@ def setting(task: MydbStep) -> str:
     if task.nodes == 1:
         return "The server runs the changed file, and has no carts at first."
     contexts = (
-        " Each write comes with the context that `put` or `get` has last returned to that customer. If "
-        "there is none yet, it's `None`."
+        " Ann and Ben each keep the last context that they got from `put` or `get`. They send it with their "
+        "next write. At first, their context is `None`."
     )
     return (
-        f"The servers n1 to n{task.nodes} run the changed file, and their clocks agree. There is one cart, "
-        "and it's new. A message takes about 2 ms. If a cut stops it, it's lost, and doesn't arrive later. "
+        f"The servers n1 to n{task.nodes} run the changed file, and their clocks agree. All requests are for "
+        "the same cart. At first, no server has that cart. A message takes about 2 ms. A message between two "
+        "servers that are cut off from each other is lost, and doesn't arrive later. "
         f"A call waits up to {TIMEOUT_MS} ms for its answer. After each answer to a customer, {STEP_MS} ms "
         f"pass.{contexts if task.chapter >= FIRST_WITH_SIBLINGS else ''}"
     )
@@ -80,7 +81,7 @@ def as_a_time(sentence: str) -> str:
     event = re.split(r", but |: |\.$", sentence)[0]
     if not event.startswith(CUSTOMERS):
         event = event[0].lower() + event[1:]
-    return f"{'while' if sentence.startswith(WE_WAIT) else 'when'} {event}"
+    return f"{'while' if sentence.startswith(WE) else 'when'} {event}"
 
 
 def about_servers(replicas: Sequence[str], *, may_change: bool) -> str:
@@ -127,7 +128,7 @@ class Story:
     # -- time and faults -------------------------------------------------------------------------
 
     def wait(self, seconds: int) -> None:
-        self._say(f"{WE_WAIT} {seconds} s.", f"wait {seconds}s")
+        self._say(f"We wait {seconds} s.", f"wait {seconds}s")
 
     def kill(self, *nodes: str) -> None:
         self._say(f"{_they(nodes, 'die')}.")
@@ -261,9 +262,9 @@ class Story:
     def ask_traffic(self, value: str, seconds: int) -> Ending:
         """Wait, and ask whether a message has carried this value meanwhile."""
         earlier = len(self._messages)
-        self._say(f"{WE_WAIT} another {seconds} s.", f"wait {seconds}s")
+        self._say(f"We watch the network for the next {seconds} s.", f"wait {seconds}s")
         travels = any(value.encode() in message.payload for message in self._messages[earlier:])
-        question = f"In these last {seconds} s, does {value} travel from one server to another?"
+        question = f"While we watch, does {value} travel from one server to another?"
         return Ending(
             question, ("yes", "no"), "yes" if travels else "no", lambda _: [], Topic.TRAFFIC, (value,)
         )

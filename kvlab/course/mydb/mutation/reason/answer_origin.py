@@ -411,9 +411,9 @@ def _carrying(run: RecordedStory, value: str) -> CallMessage | None:
 
 def _sent(run: RecordedStory, message: CallMessage | None, value: str) -> str:
     if run.played.ending.answer == "no":
-        return f"no message of the last wait has {value} in it"
+        return f"no message that we watch has {value} in it"
     if message is None:  # a record doesn't look into all kinds of values
-        return f"a message of the last wait has {value} in it"
+        return f"a message that we watch has {value} in it"
     line = f" in line {message.by.statement.line}" if message.by else ""
     how = "the answer to" if message.question else "a call of"
-    return f"{message.step.node} sends {value} again in the last wait, in {how} `{message.method}`{line}"
+    return f"{message.step.node} sends {value} again while we watch, in {how} `{message.method}`{line}"
