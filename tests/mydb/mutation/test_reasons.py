@@ -258,6 +258,22 @@ def test_harmless_change_names_its_methods_and_says_how_the_cart_got_there(tmp_p
     assert re.search(r"Either way, n2 has milk: it stores that in line \d+ while we wait 10 s", reason)
 
 
+def test_line_that_sends_in_many_turns_is_compared_by_all_of_its_receivers(tmp_path):
+    text = RESENDS.replace(
+        "for peer in self.peers:\n                self",
+        "for peer in sorted(self.peers):\n                self",
+    )
+    change = "sorted(self.peers)", "sorted(self.peers)[:1]"
+    reason = " ".join(reason_of(tmp_path, "a_cut", *change, text))
+    assert "With the change, n1 calls `keep` on n2. Without it, n1 calls `keep` on n2 and n3." in reason
+
+
+def test_value_that_differs_is_the_last_to_be_left_out(tmp_path):
+    text = RESENDS.replace("if time < mine:", "if self.store[key] and value and mine > time:")
+    reason = " ".join(reason_of(tmp_path, "writes_on_both_sides", "self.now()", "-self.now()", text))
+    assert "`mine` is `T+2`, `time` is `T+54`)" in reason
+
+
 def test_nothing_is_told_twice(tmp_path):
     assert " ".join(reason_of(tmp_path, *CASES["a second round"])).count("on n1, n3 and n5") == 1
     (tmp_path / "other").mkdir()

@@ -242,7 +242,7 @@ def _answers(rounds: Sequence[Sequence[CallMessage]]) -> list[CallMessage]:
 
 def _calls(run: RecordedStory, words: dict[CallMessage, str]) -> list[str]:
     """Tell each round in two clauses: where its calls go, and the answers. `words` has those of each."""
-    clauses = []
+    clauses: list[str] = []
     for place, calls in enumerate(_rounds(run)):
         if place == CALLS_MAX:
             return [*clauses, "it makes more calls"]

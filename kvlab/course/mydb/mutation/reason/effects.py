@@ -143,8 +143,13 @@ def operand_words(execution: Execution) -> list[str]:
 
 
 def two_operand_words(one: Execution, other: Execution) -> tuple[list[str], list[str]]:
-    """Name those of two executions. Values that differ get different words."""
-    ones, others = ([*_telling_operands(each)][:OPERANDS_MAX] for each in (one, other))
+    """Name those of two executions. Prefer values that differ, and give them different words."""
+    first, second = dict(_telling_operands(one)), dict(_telling_operands(other))
+    equal = {name for name in first.keys() & second.keys() if not differ(first[name], second[name])}
+    ones, others = (
+        [pair for pair in values.items() if pair[0] in sorted(values, key=equal.__contains__)[:OPERANDS_MAX]]
+        for values in (first, second)
+    )
     told = _named([*ones, *others])
     return told[: len(ones)], told[len(ones) :]
 
@@ -175,18 +180,20 @@ def call_words(run: RecordedStory, calls: Sequence[CallMessage]) -> str:
     return f"calls `{calls[0].method}` on {listed(receivers or ['no server'])}"
 
 
-def _all_calls(line: Line) -> str:
+def all_calls(*lines: Line) -> str:
+    """Say what these executions of one line on one node call, and where."""
+    run, execution = lines[0]
     by_method: dict[str, list[CallMessage]] = {}
-    for call in line.sent:
+    for call in (call for line in lines for call in line.sent):
         by_method.setdefault(call.method, []).append(call)
-    told = ", and ".join(call_words(line.run, calls) for calls in by_method.values())
-    return f"{line.execution.node} {told or 'sends nothing in this line'}"
+    told = ", and ".join(call_words(run, calls) for calls in by_method.values())
+    return f"{execution.node} {told or 'sends nothing in this line'}"
 
 
 def messages(changed: Line, usual: Line) -> Pair | None:
     """Return how their calls differ: in the methods and receivers, in their number, or in an argument."""
-    if (all_calls := (_all_calls(changed), _all_calls(usual)))[0] != all_calls[1]:
-        return all_calls
+    if (calls := (all_calls(changed), all_calls(usual)))[0] != calls[1]:
+        return calls
     for count, (one, other) in enumerate(zip_longest(changed.sent, usual.sent)):
         first, second = (
             f"{line.execution.node} {call_words(line.run, [call]) if call else 'sends nothing more'}"

@@ -12,6 +12,7 @@ from typing import NamedTuple
 
 from kvlab.course.mydb.mutation.reason.effects import (
     Line,
+    all_calls,
     both,
     capitalized,
     condition,
@@ -55,9 +56,9 @@ def last_fork(runs: Comparison, answer: Line) -> str:
         changed, usual = lines if run is runs.changed else lines[::-1]
         if guarded is not None:
             return _at_a_header(runs, changed, usual, guarded)
-        pair = messages(changed, usual) if link.sent else _other_variable(changed, usual)
+        pair = _other_calls(changed, usual) if link.sent else _other_variable(changed, usual)
         if pair is not None:
-            is_told = changed.execution is runs.first or both(*pair) in runs.told
+            is_told = changed.execution is runs.first or f"With the change, {pair[0]}." in runs.told
             return "" if is_told else f"{_where(changed, usual)} {both(*pair)}"
         missed = None
     return _only_in_one_run(runs, Line(run, missed), is_dated=True) if missed else ""
@@ -86,6 +87,16 @@ def _at_a_header(runs: Comparison, changed: Line, usual: Line, guarded: Line) ->
     return f"{_where(changed, usual)} {both(*pair)} {_only_in_one_run(runs, guarded, is_dated=False)}"
 
 
+def _other_calls(changed: Line, usual: Line) -> Pair | None:
+    """If their receivers differ, compare those of all turns. One turn may only have another order."""
+    if all_calls(changed) == all_calls(usual):
+        return messages(changed, usual)
+    first, second = (
+        all_calls(*(Line(line.run, one) for one in twins_of(line, line.run))) for line in (changed, usual)
+    )
+    return (first, second) if first != second else None
+
+
 def _other_variable(changed: Line, usual: Line) -> Pair | None:
     """If a line changes other variables in each run, as when it evicts another cart, say what it has seen."""
     ones, others = ({change.variable for change in line.execution.changes} for line in (changed, usual))
@@ -100,7 +111,9 @@ def _where(changed: Line, usual: Line) -> str:
     run, execution = changed
     names = _variables_with(execution, run.peer) & _variables_with(usual.execution, run.peer)
     about = f", where `{min(names)}` is `'{run.peer}'`" if names else ""
-    return f"{capitalized(run.when(execution.step))}, {execution.node} runs {run.cite(execution)}{about}."
+    dated = changed if execution.step.ms else usual  # "at the start" must be true of both
+    when = capitalized(dated.run.when(dated.execution.step))
+    return f"{when}, {execution.node} runs {run.cite(execution)}{about}."
 
 
 def _variables_with(execution: Execution, server: str) -> set[str]:
