@@ -14,7 +14,7 @@ from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.mydb.step import mydb
 from tests.helpers.seeds import sample
 from tests.mydb.mutation import quorum_with_tasks
-from tests.mydb.mutation.test_search import NAMED, mutant_of
+from tests.mydb.mutation.changes import NAMED, mutant_of
 
 pytestmark = pytest.mark.long
 

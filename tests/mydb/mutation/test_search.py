@@ -5,7 +5,6 @@ import pytest
 from kvlab.course.mydb.mutation import runs as runs_module
 from kvlab.course.mydb.mutation import search
 from kvlab.course.mydb.mutation.fallback import usual_questions
-from kvlab.course.mydb.mutation.mutants import Mutant
 from kvlab.course.mydb.mutation.question import FileQuestions, Wanted
 from kvlab.course.mydb.mutation.reason import compare
 from kvlab.course.mydb.mutation.runs import Runs
@@ -17,17 +16,11 @@ from kvlab.debugger.recorded_run import FOR_THE_BROWSER, Result, run_of_scenario
 from kvlab.debugger.source_file import saved_as
 from kvlab.script.parse import parse
 from tests.helpers.seeds import FIRST, sample
-
-NAMED = {one.steps.__name__: one for one in SITUATIONS}
+from tests.mydb.mutation.changes import NAMED, mutant_of
 
 
 def about(chapter, text=None, seed="1", **wanted):
     return questions_about(mydb(chapter), text or solution_text(chapter), Wanted(seed=seed, **wanted))
-
-
-def mutant_of(text, old, new):
-    (line,) = [number for number, row in enumerate(text.split("\n"), 1) if old in row]
-    return Mutant(line, old, new)
 
 
 def only_these(monkeypatch, text, *changes):
