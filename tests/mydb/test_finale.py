@@ -192,7 +192,7 @@ def test_wrong_file_gets_no_card_although_it_promises_nothing():
 def test_our_file_is_called_ours_and_ends_no_reader_s_finale():
     assert attacked(FORGETFUL, "--piece", str(mydb(9).solution_file)).exit_code == 0
     shown = texts(Path("card.svg").read_text(encoding="utf-8"))
-    assert {"all from the book", "kvlab fuzz mydb-9 --piece=chapter_9.py --seeds 1"} <= shown
+    assert {"all like ours", "kvlab fuzz mydb-9 --piece=chapter_9.py --seeds 1"} <= shown
     assert not is_done()
 
 
