@@ -14,6 +14,7 @@ WITHOUT_A_LIST = (
     "chapters/*/*/symptoms.toml",
     "docs/assets/images/lab*.svg",
     "tests/*/golden/*.txt",
+    "tests/mydb/mutation/golden/*.txt",
     "tests/released/stored/*",
 )
 """The files of the generators that have no list of them."""
