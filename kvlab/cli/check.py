@@ -31,7 +31,7 @@ from kvlab.course.runner.child_process import check_piece
 from kvlab.course.runner.job import Caching, CheckOptions
 from kvlab.course.runner.watcher import interactive_options
 from kvlab.course.verdict import Verdict
-from kvlab.course.verdict_text import ROWS, Layout, Line, rows_of_prints, verdict_lines
+from kvlab.course.verdict_text import ROWS, Layout, Line, colored, rows_of_prints, verdict_lines
 from kvlab.errors import KvlabError, UserError
 from kvlab.explain.text.report import TO_PLAY, report_size
 from kvlab.script.debugger import KEYS, Quit
@@ -157,9 +157,6 @@ def check_command(
     else:
         show_lines(lines_of(verdict))
         say(f"\n{path.name} has changed during this check, so this result is old. Check it again.")
-    if progress and not as_json and (number := skipped_pitfall(verdict)):
-        ask = f"kvlab predict {of.key} --mine --milestone {number}"
-        click.echo(with_command(f"{pitfall_sentence(number)} For a question about it:", ask))
     for sentence in of_the_starter:
         say(sentence, err=as_json)
     with _saving(unsaved):
@@ -199,6 +196,9 @@ def _options(only: Sequence[str], seed: int) -> list[str]:
 def _with_the_way_on(
     lines: list[Line], of: Exercise, verdict: Verdict, progress: workspace.Workspace | None
 ) -> list[Line]:
+    if progress is not None and (number := skipped_pitfall(verdict)):
+        ask = f"kvlab predict {of.key} --mine --milestone {number}"
+        lines = [*lines, *colored(with_command(f"{pitfall_sentence(number)} For a question about it:", ask))]
     if progress is None or not verdict.passed:
         return lines
     return [*lines, ("", ""), *after_pass(progress, of, width())]
