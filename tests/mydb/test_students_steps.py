@@ -31,7 +31,7 @@ def test_student_writes_at_most_15_lines_for_a_milestone(student):
 def test_student_with_names_and_no_clock_has_the_functions_of_the_tip(student):
     tip = mydb(6).milestone("keeps_an_answer_small").tips[-1]
     files = {milestone: after for milestone, _, after in steps_of(student)}
-    assert tip.partition("```python")[2].removesuffix("```") in files["keeps_an_answer_small"]
+    assert tip.partition("```python")[2].partition("```")[0] in files["keeps_an_answer_small"]
 
 
 def test_task_and_tips_name_put_where_its_context_must_cover_an_older_write():
