@@ -58,7 +58,7 @@ def _said(verdict: Verdict) -> str:
     position = milestone_text.position(verdict)
     if praise := milestone_text.own_milestones_pass(verdict):
         return f"{praise}, but {position}"
-    if milestone_text.kept_milestone(verdict):
+    if milestone_text.working_milestone(verdict):
         return f"{position}. It has passed before. {milestone_text.kept_place(verdict)}"
     return f"{position}. It has passed before" if verdict.progress.has_regressed else position
 

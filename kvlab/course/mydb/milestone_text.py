@@ -32,7 +32,7 @@ def current_milestone(verdict: Verdict) -> Milestone | None:
     return mydb_step(str(verdict.chapter)).milestone(current.name)
 
 
-def kept_milestone(verdict: Verdict) -> Milestone | None:
+def working_milestone(verdict: Verdict) -> Milestone | None:
     """Return the milestone that the reader works on while an earlier one fails again, or else None."""
     progress = verdict.progress
     if not progress.has_regressed or progress.place == len(progress.milestones):
@@ -124,7 +124,7 @@ def regression(verdict: Verdict) -> str:
 
 
 def kept_place(verdict: Verdict) -> str:
-    """Return a phrase such as "You are still at milestone 5", if `kept_milestone` finds one."""
+    """Return a phrase such as "You are still at milestone 5", if `working_milestone` finds one."""
     return f"You are still at milestone {verdict.progress.place + 1}"
 
 
@@ -146,7 +146,7 @@ def report_heading(verdict: Verdict) -> list[tuple[str, str]]:
 
 def regression_paragraphs(verdict: Verdict, *, with_rule: bool) -> list[tuple[str, str]]:
     """Return (paragraph, color) pairs: the milestone that the reader is at, and the one that fails again."""
-    kept, broken = kept_milestone(verdict), verdict.progress.milestones[verdict.progress.reached]
+    kept, broken = working_milestone(verdict), verdict.progress.milestones[verdict.progress.reached]
     place = [(f"{kept_place(verdict)}: {kept.rule}", "")] if kept else []
     return [*place, (regression(verdict) + (f": {broken.rule}" if with_rule else "."), "yellow")]
 
@@ -182,7 +182,7 @@ def tasks_beside_report(verdict: Verdict) -> list[tuple[str, Milestone]]:
 
     One without an example is left out. One that fails again has no notes, because they may be outdated.
     """
-    failing, kept = current_milestone(verdict), kept_milestone(verdict)
+    failing, kept = current_milestone(verdict), working_milestone(verdict)
     if failing is None:
         return []
     tasks = [("Milestone", failing)]

@@ -62,7 +62,7 @@ def milestone_for_tips(verdict: Verdict) -> Milestone | None:
     progress = verdict.progress
     since = mydb_step(str(verdict.chapter)).milestones[progress.reached + 1 : progress.place + 1]
     if any(later.example for later in since):
-        return milestone_text.kept_milestone(verdict)
+        return milestone_text.working_milestone(verdict)
     return milestone_text.current_milestone(verdict)
 
 
