@@ -89,11 +89,12 @@ def test_project_goes_by_its_own_promises_and_not_by_those_of_the_file(chapter, 
     [
         ("stale-cache", ["n1"], "Your file makes no promise after a server lost its data."),
         ("all-gone", ["n1"], "Your file broke its promise of read-your-writes."),
-        ("all-gone", ["n1", "n1"], "no server stores it."),  # a scenario of this case loses two disks
+        ("all-gone", ["n1", "n1"], "Your file broke its promise of read-your-writes."),  # it was empty
+        ("all-gone", ["n1", "n2", "n3"], "no server stores it."),  # a scenario of this case loses two disks
     ],
 )
 def test_case_excuses_only_a_fault_that_none_of_its_checks_has(chapter, wiped, ending):
-    text = example("one_server").read_text(encoding="utf-8")
+    text = edited({}) if "n2" in wiped else example("one_server").read_text(encoding="utf-8")
     wipes = [on(node, "wipe") for node in wiped]
     found = start(put("milk"), *wipes, get("n1", client="Ann"), text=text, chapter=chapter)
     assert found["run"]["headline"].endswith(ending)
