@@ -127,7 +127,7 @@ def with_dots_named(steps: Iterable[str], runs: Iterable[RecordedStory]) -> Iter
 def _dotted_items(value: Any) -> Iterator[tuple[Dot, str]]:
     """Yield each item that has one dot right next to it: in an entry of a dict, or in a tuple or record."""
     groups = [_parts(value)]
-    if isinstance(value, dict) and not all(isinstance(key, str) and key not in ITEMS for key in value):
+    if isinstance(value, dict) and not all(map(_is_a_field_name, value)):
         groups = [[*entry] for entry in value.items()]
     for group in groups:
         dots = [(one[0], one[1]) for one in group if _is_a_dot(one)]
@@ -136,6 +136,10 @@ def _dotted_items(value: Any) -> Iterator[tuple[Dot, str]]:
             yield dots[0], items[0]
     for part in _parts(value):
         yield from _dotted_items(part)
+
+
+def _is_a_field_name(value: Any) -> bool:
+    return isinstance(value, str) and value not in ITEMS
 
 
 def _is_a_dot(value: Any) -> bool:
