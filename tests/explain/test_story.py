@@ -7,7 +7,7 @@ from kvlab.explain.recording import replay
 from kvlab.explain.text.event_rows import LEFT_OUT
 from kvlab.explain.text.report import report_rows
 from kvlab.explain.text.rows import Role
-from tests.explain.cases import GOSSIP
+from tests.explain.cases import GOSSIP, RETRIES
 from tests.explain.small import COPIES, STALE, explain, story
 
 PLACED = f"""{COPIES}
@@ -268,22 +268,9 @@ def test_last_message_has_no_arguments_if_a_partial_record_lacks_them(found_in, 
     assert story(found)[0] == "n1 gets its last message from n3 before the failure: `hear`."
 
 
-REFUSES_A_RETRY = """
-    async def put(self, key, value):
-        for _ in range(2):
-            try:
-                return await self.call("n1", self.keep, key, value)
-            except kvlab.Unknown:
-                continue
-            except Taken:
-                raise kvlab.Failed("no")
-    async def keep(self, key, value):
-        if key in self.store:
-            raise Taken
-        self.store[key] = value
-    async def get(self, key):
-        return self.store.get(key)
-"""
+REFUSES_A_RETRY = RETRIES.replace("except kvlab.Failed", "except Taken").replace(
+    'kvlab.Failed("taken")', "Taken"
+)
 
 
 def test_refusal_of_a_retry_is_told_and_its_line_is_shown(found_in):
