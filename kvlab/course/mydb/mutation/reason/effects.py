@@ -16,10 +16,10 @@ from kvlab.course.mydb.mutation.reason.short_circuit import skipped_names, skipp
 from kvlab.course.mydb.mutation.reason.values import (
     ROOM,
     Pair,
+    are_different,
     as_code,
     as_two_values,
     by_items,
-    differ,
     in_words,
 )
 from kvlab.errors import listed
@@ -94,7 +94,7 @@ def condition(changed: Line, usual: Line) -> Pair | None:
 
 
 def _outcomes(changed: Line, usual: Line) -> Pair:
-    first, second = two_operand_words(changed.execution, usual.execution)
+    first, second = contrasting_operand_words(changed.execution, usual.execution)
     return _outcome(changed, first), _outcome(usual, [] if first == second else second)
 
 
@@ -142,10 +142,10 @@ def operand_words(execution: Execution) -> list[str]:
     return _named([*_telling_operands(execution)][:OPERANDS_MAX])
 
 
-def two_operand_words(one: Execution, other: Execution) -> tuple[list[str], list[str]]:
+def contrasting_operand_words(one: Execution, other: Execution) -> tuple[list[str], list[str]]:
     """Name those of two executions. Prefer values that differ, and give them different words."""
     first, second = dict(_telling_operands(one)), dict(_telling_operands(other))
-    equal = {name for name in first.keys() & second.keys() if not differ(first[name], second[name])}
+    equal = {name for name in first.keys() & second.keys() if not are_different(first[name], second[name])}
     ones, others = (
         [pair for pair in values.items() if pair[0] in sorted(values, key=equal.__contains__)[:OPERANDS_MAX]]
         for values in (first, second)
@@ -170,7 +170,7 @@ def _telling_operands(execution: Execution) -> Iterator[tuple[str, Any]]:
     for name, value in operands(execution).items():
         is_the_result = any(part is not None and ast.unparse(part) == name for part in whole)
         says_nothing = is_the_result and (type(value) is bool or not is_a_condition)
-        if not says_nothing and name not in left_out and differ(value, CART) and fits(value, 2 * ROOM):
+        if not says_nothing and name not in left_out and are_different(value, CART) and fits(value, 2 * ROOM):
             yield name, value
 
 
@@ -203,7 +203,7 @@ def messages(changed: Line, usual: Line) -> Pair | None:
             before = f"after {count} equal call{'s' if count > 1 else ''}, " if count else ""
             return before + first, second
         for arguments in zip(one.data, other.data, strict=False):
-            if differ(*arguments):
+            if are_different(*arguments):
                 codes = as_two_values(*arguments)
                 return f"{first}, and one argument is {codes[0]}", f"that argument is {codes[1]}"
     return None
@@ -236,7 +236,7 @@ def _error(changed: Line, usual: Line) -> Pair | None:
 
 def _result(changed: Line, usual: Line) -> Pair | None:
     one, other = changed.execution.call, usual.execution.call
-    if not (changed.is_the_last and usual.is_the_last and differ(one.result, other.result)):
+    if not (changed.is_the_last and usual.is_the_last and are_different(one.result, other.result)):
         return None
     path, *parts = changed_part(one.result, other.result)
     has_items = any(by_items([one.result, other.result]))
@@ -261,7 +261,7 @@ def _variables(changed: Line, usual: Line, *, began_alike: bool) -> Iterator[Pai
         if name not in before and not (name in ones and name in others):
             continue  # the record doesn't say what the other run has there
         one, other = ones.get(name, before.get(name)), others.get(name, before.get(name))
-        if not differ(one, other):
+        if not are_different(one, other):
             continue
         path: list[object] = []
         if not all(by_items([one, other])):

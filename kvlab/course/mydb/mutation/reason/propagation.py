@@ -16,11 +16,11 @@ from kvlab.course.mydb.mutation.reason.effects import (
     both,
     capitalized,
     condition,
+    contrasting_operand_words,
     messages,
-    two_operand_words,
 )
 from kvlab.course.mydb.mutation.reason.recorded_story import RecordedStory
-from kvlab.course.mydb.mutation.reason.values import Pair, differ
+from kvlab.course.mydb.mutation.reason.values import Pair, are_different
 from kvlab.explain.analysis.expression_values import operands
 from kvlab.explain.recording.steps import Execution
 
@@ -100,7 +100,7 @@ def _other_calls(changed: Line, usual: Line) -> Pair | None:
 def _other_variable(changed: Line, usual: Line) -> Pair | None:
     """If a line changes other variables in each run, as when it evicts another cart, say what it has seen."""
     ones, others = ({change.variable for change in line.execution.changes} for line in (changed, usual))
-    seen = two_operand_words(changed.execution, usual.execution)
+    seen = contrasting_operand_words(changed.execution, usual.execution)
     if ones == others or not all(seen) or seen[0] == seen[1]:
         return None
     return ", and ".join(seen[0]), ", and ".join(seen[1])
@@ -144,7 +144,7 @@ def _twins_in_similar_calls(line: Line, other: RecordedStory) -> list[Execution]
     call = line.execution.call
     calls = [one.call for one in twins_of(Line(line.run, call.executions[0]), other)]
     shared = {
-        one: sum(not differ(value, one.arguments.get(name)) for name, value in call.arguments.items())
+        one: sum(not are_different(value, one.arguments.get(name)) for name, value in call.arguments.items())
         for one in calls
     }
     most = max(shared.values(), default=0)
@@ -155,7 +155,9 @@ def _likeness(one: Execution, twin: Execution, peer: str) -> tuple[bool, bool, i
     """Return a key that is greatest for the twin that does the same job."""
     theirs = operands(twin)
     equal = [
-        name for name, value in operands(one).items() if name in theirs and not differ(value, theirs[name])
+        name
+        for name, value in operands(one).items()
+        if name in theirs and not are_different(value, theirs[name])
     ]
     is_about_the_same = _variables_with(one, peer) == _variables_with(twin, peer)
     return _job(one) == _job(twin), is_about_the_same, len(equal), -abs(one.step.ms - twin.step.ms)

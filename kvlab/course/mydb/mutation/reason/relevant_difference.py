@@ -13,7 +13,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from kvlab.course.mydb.mutation.reason.effects import Line, effects
 from kvlab.course.mydb.mutation.reason.first_difference import Difference, difference_at, touched_lines
 from kvlab.course.mydb.mutation.reason.propagation import Comparison, headers_of, inputs_of, twins_of
-from kvlab.course.mydb.mutation.reason.values import differ
+from kvlab.course.mydb.mutation.reason.values import are_different
 from kvlab.explain.analysis.expression_values import operands
 from kvlab.explain.recording.steps import Execution
 from kvlab.explain.recording.value_snapshots import changed_part
@@ -90,4 +90,4 @@ def _have_the_same_values(one: Execution, other: Execution) -> bool:
     """Leave out the constants, because the change may be in one of them."""
     ones, others = (each.call.arguments | operands(each) for each in (one, other))
     names = (name for name in ones.keys() & others.keys() if not name.rpartition(".")[2].isupper())
-    return not any(differ(ones[name], others[name]) for name in names)
+    return not any(are_different(ones[name], others[name]) for name in names)

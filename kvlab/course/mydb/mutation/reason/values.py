@@ -21,7 +21,7 @@ Pair = tuple[str, str]
 Dot = tuple[str, int]
 
 
-def differ(one: Any, other: Any) -> bool:
+def are_different(one: Any, other: Any) -> bool:
     """Compare by text, because each run has its own classes and functions."""
     return full_text(one) != full_text(other)
 
@@ -60,7 +60,7 @@ def by_items(values: Sequence[Any]) -> list[str]:
     told = [_by_items(value) for value in values]
     pairs = [*zip(told, values, strict=True)]
     return [
-        "" if any(words == same and differ(value, other) for same, other in pairs) else words
+        "" if any(words == same and are_different(value, other) for same, other in pairs) else words
         for words, value in pairs
     ]
 
