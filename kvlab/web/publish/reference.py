@@ -20,7 +20,7 @@ from kvlab.core import raft_state_machine
 from kvlab.course import workspace_zip
 from kvlab.course.catalog import our_cases, our_projects
 from kvlab.course.chapters import chapters
-from kvlab.course.engine import counted_host, data_growth
+from kvlab.course.engine import data_growth, instrumented_host
 from kvlab.course.engine.requirements import STRETCHES
 from kvlab.course.mydb.registry import MYDB, SOLUTION_NAMES, SPLIT_FROM, STEPS
 from kvlab.course.mydb.step import STEP_BUDGET
@@ -418,8 +418,8 @@ def code_limits() -> Iterator[str]:
         "that the node works on in that second. It also rises by the number of keys in `store` times the "
         "number of nodes, so a repair can send every key to every node. "
         "If you exceed it in a check, you get the scenario, but no steps: tracing thousands of messages "
-        f"would take too long. If one method runs as {counted_host.MANY_TASKS} or more tasks on that node, "
-        "the report names the `self.spawn` that starts them."
+        f"would take too long. If one method runs as {instrumented_host.MANY_TASKS} or more tasks "
+        "on that node, the report names the `self.spawn` that starts them."
     )
     yield from growth_limits()
     yield ("A node checks each [context](node.md#replicas-and-siblings) that a client sends:")

@@ -1,4 +1,4 @@
-"""CountedHost: run a node of a check. Its steps count, and its values are measured."""
+"""Run a node of a check with instrumentation, which counts its steps and measures its values."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ MANY_TASKS = 100
 """The unfinished tasks of one method on one node, from which the report of a flood names them."""
 
 
-class _CountedTasks(Tasks):
+class _InstrumentedTasks(Tasks):
     def __init__(self, host: OwnHost, save: Callable[[], object], marks: list[Sized]) -> None:
         """Start with no tasks."""
         super().__init__(host, save, marks)
@@ -69,7 +69,7 @@ def _name_of(function: Callable[..., Any]) -> str:
 
 
 class _MeasuringPacker(Packer):
-    def __init__(self, host: CountedHost) -> None:
+    def __init__(self, host: InstrumentedHost) -> None:
         """Pack for this node."""
         super().__init__()
         self._host = host
@@ -82,10 +82,10 @@ class _MeasuringPacker(Packer):
         return data
 
 
-class CountedHost(NodeHost):
+class InstrumentedHost(NodeHost):
     """A node whose steps count."""
 
-    tasks_class = _CountedTasks
+    tasks_class = _InstrumentedTasks
 
     @classmethod
     def watchdog(cls, config: ClusterConfig) -> AbstractContextManager[object]:
