@@ -400,6 +400,12 @@ def test_tips_that_were_seen_of_a_check_stay_seen_in_its_milestones(mine):
     assert [mine.hints_seen(OF.key, one) for one in (first, of_another_check, sixth)] == [2, 0, 1]
 
 
+@pytest.mark.parametrize("released", ["keeps_one_cart_small", "keeps_an_answer_small"])
+def test_milestone_that_was_split_twice_has_the_tips_of_either_release(mine, released):
+    mine.note(OF.key, "hint", f"{released}=2")
+    assert mine.hints_seen(OF.key, OF.milestone("answers_with_a_clock")) == 2
+
+
 @pytest.mark.processes
 def test_hint_shows_the_inherited_tips_before_it_opens_another(mine):
     mine.note(OF.key, "hint", f"{OF.milestones[0].check}=1")

@@ -7,10 +7,11 @@ import pytest
 from kvlab.course.engine.run_checks import PartRunner, run_checks
 from kvlab.course.mydb.step import mydb
 from kvlab.course.mydb.task import EARLIER
-from tests.mydb.stuck import first_failure
+from tests.mydb.stuck import first_failure, replaced
 from tests.mydb.student_files import STUDENTS, steps_of
 
 LINES_MAX = 15
+OWN = "class Own:\n    def __init__(self, short):\n        self.short = short\n\n"
 each_student = pytest.mark.parametrize("student", sorted(path.stem for path in STUDENTS.glob("*.txt")))
 
 
@@ -28,10 +29,11 @@ def test_student_writes_at_most_15_lines_for_a_milestone(student):
 
 
 @pytest.mark.parametrize("student", ["list_of_names", "set_of_names"])
-def test_student_with_names_and_no_clock_has_the_functions_of_the_tip(student):
-    tip = mydb(6).milestone("keeps_an_answer_small").tips[-1]
+@pytest.mark.parametrize("name", ["answers_with_a_clock", "keeps_an_answer_small"])
+def test_student_with_names_and_no_clock_has_the_function_of_the_tip(student, name):
+    tip = mydb(6).milestone(name).tips[-1]
     files = {milestone: after for milestone, _, after in steps_of(student)}
-    assert tip.partition("```python")[2].partition("```")[0] in files["keeps_an_answer_small"]
+    assert tip.partition("```python")[2].partition("```")[0] in files[name]
 
 
 def test_task_and_tips_name_put_where_its_context_must_cover_an_older_write():
@@ -45,7 +47,11 @@ def test_task_and_tips_name_put_where_its_context_must_cover_an_older_write():
 @pytest.mark.long
 @pytest.mark.parametrize(
     ("name", "released"),
-    [("keeps_an_answer_small", "keeps_one_cart_small"), ("repairs_a_replaced_value", EARLIER)],
+    [
+        ("answers_with_a_clock", "keeps_an_answer_small"),
+        ("keeps_an_answer_small", "keeps_one_cart_small"),
+        ("repairs_a_replaced_value", EARLIER),
+    ],
 )
 def test_file_that_fails_a_split_milestone_also_fails_the_released_one(name, released, tmp_path):
     """Both are in one check, so the file's grade is as it was."""
@@ -54,6 +60,30 @@ def test_file_that_fails_a_split_milestone_also_fails_the_released_one(name, rel
     runner, parts = PartRunner(of, piece, seed=1), of.check_parts([of.milestone(name).check])
     for milestone in (name, released):
         assert not all(runner.run(part).passed for part in parts if part.milestone == milestone)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("written_for", "edits", "failure"),
+    [
+        ("answers_with_a_clock", {"dead, short(dead)": "dead"}, "The answer has no vector clock"),
+        ("answers_with_a_clock", {"clock.get(server, 0) + 1": "1"}, "from the answer's clock {'n1': 1, "),
+        ("answers_with_a_clock", {"return clock,": "return {n: clock[n] + 1 for n in clock},"}, "too much"),
+        ("answers_with_a_clock", {"short(dead)": "Own(short(dead))", "N, R, W =": OWN + "N, R, W ="}, None),
+        (
+            "keeps_an_answer_small",
+            {"return clock,": "return [*clock.items()],", "small[0]": "dict(small[0])"},
+            None,
+        ),
+    ],
+    ids=["none", "too low", "too high", "in an object", "small in another form"],
+)
+def test_answer_needs_a_right_clock_unless_it_is_small(written_for, edits, failure, tmp_path):
+    of, files = mydb(6), {milestone: after for milestone, _, after in steps_of("dead_names")}
+    (piece := tmp_path / of.piece).write_text(replaced(files[written_for], edits), encoding="utf-8")
+    (part,) = [part for part in of.check_parts() if part.milestone == "answers_with_a_clock"]
+    result = PartRunner(of, piece, seed=1).run(part)
+    assert result.passed if failure is None else failure in result.failure.got
 
 
 @pytest.mark.long

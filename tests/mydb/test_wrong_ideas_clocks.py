@@ -73,7 +73,7 @@ SMALL_AGAIN = WITH_DOTS | {JOIN: our_join(21)}
 
 @pytest.mark.parametrize(
     ("edits", "milestone"),
-    [({}, "keeps_both_writes_at_one_server"), (WITH_DOTS, "keeps_an_answer_small"), (SMALL_AGAIN, None)],
+    [({}, "keeps_both_writes_at_one_server"), (WITH_DOTS, "answers_with_a_clock"), (SMALL_AGAIN, None)],
 )
 def test_tips_lead_from_plain_clocks_to_the_end_without_a_new_design(edits, milestone, tmp_path):
     assert first_failure(6, replaced(PAPER, edits), tmp_path) == milestone

@@ -54,11 +54,11 @@ def has_entry(table: object, key: str, value: str) -> bool:
     def is_about_another_cart(part: object) -> bool:
         return any(map(ANY_CART.search, _labels(part))) and not is_about_it(part)
 
-    parts = [*_walk(table)]
+    parts = [*walk(table)]
     if not any(_shows(part, value) for part in parts):  # the labels of a whole ring would take much longer
         return False
     entries = filter(is_about_it, parts)
-    return any(_shows(part, value) for entry in entries for part in _walk(entry, is_about_another_cart))
+    return any(_shows(part, value) for entry in entries for part in walk(entry, is_about_another_cart))
 
 
 def _labels(entry: object) -> Iterator[str]:
@@ -76,7 +76,7 @@ def _shows(part: Any, value: str) -> bool:
     return type(part) is str and (part == value or f'"{value}"' in part or repr(value) in part)
 
 
-def _walk(root: object, skips: Callable[[object], bool] = lambda _: False) -> Iterator[object]:
+def walk(root: object, skips: Callable[[object], bool] = lambda _: False) -> Iterator[object]:
     """Yield everything in it once. An item of a dict is a pair."""
     seen: dict[int, object] = {}  # it keeps each pair alive, so no id is used twice
     waiting: list[Any] = [root]

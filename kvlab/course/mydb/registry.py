@@ -5,6 +5,7 @@ It has only what kvlab must know without reading a task, such as when the lab st
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
@@ -73,9 +74,20 @@ SPLIT_FROM = {
     "replaces_a_value_after_a_read": "replaces_what_was_read",
     "takes_turns_at_one_server": "replaces_only_his_own_write",
     "keeps_an_answer_small": "keeps_one_cart_small",
+    "answers_with_a_clock": "keeps_an_answer_small",
     "repairs_a_replaced_value": "keeps_earlier_promises",
 }
-"""The milestones that were the first part of another one up to 0.10.0. Each inherits its count of tips."""
+"""The milestones that were the first part of another one in a release. Each inherits its count of tips.
+
+If that one is itself the part of a third, its own row comes first.
+"""
+
+
+def split_history(milestone: str) -> Iterator[str]:
+    """Yield a milestone's name, then that of the one that it was split from, and so on."""
+    yield milestone
+    if milestone in SPLIT_FROM:
+        yield from split_history(SPLIT_FROM[milestone])
 
 
 def step_of_file(path: Path | str) -> StepEntry | None:

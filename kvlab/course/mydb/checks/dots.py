@@ -12,13 +12,17 @@ from kvlab.course.engine.traffic import Message, recording
 from kvlab.course.mydb.check_thresholds import COPY_MS, CUSTOMERS, FEW_WRITES, GROWTH, MANY_WRITES
 from kvlab.course.mydb.checks.clocks import replace_one_of_two, require_contexts
 from kvlab.course.mydb.checks.quorum import repairs_an_old_answer
+from kvlab.course.mydb.clock_search import clocks_in
 from kvlab.course.mydb.harness import CART, HOPS_MS, Harness, Run, Sample, rule_forbids
 from kvlab.course.mydb.sibling_model import NAMES, Customers
 from kvlab.course.verdict import Measurement
 from kvlab.explain import violation as v
+from kvlab.messages import NodeId
 
 WRITES = 8
 """In each run of random customers. A longer one is hard to follow in a report."""
+WRITES_BEHIND_MAX = 6
+"""The writes that a right clock may lack: the newest, and one at each server if counts begin at 0."""
 ONE_CART = "Ann opens her cart and changes it, again and again."
 
 
@@ -158,13 +162,40 @@ def counts_on_after_a_restart(harness: Harness) -> None:
 
 
 @rule_forbids(v.OverBudget)
+def answers_with_a_clock(harness: Harness) -> None:
+    """Ask for half of the next milestone: the short form, which may still travel next to the long one.
+
+    An answer that is small already passes in any form. So a file that passes the next one passes this too.
+    """
+    require_contexts(harness)
+    with harness.cluster() as run:
+        early, late = _write_often(run, ONE_CART, reads=True)
+        if _bytes(late.answer) <= _limit_after(early):
+            return
+        (answer,) = late.answer
+        clocks = clocks_in(answer.payload, run.world.host(NodeId(answer.receiver)), run.nodes)
+    best = min(map(_miscounted, clocks or [{}]), key=lambda wrong: wrong.value - wrong.goal)
+    harness.measured(best, "bytes", Sample(run, CART, late.answer))
+
+
+def _miscounted(clock: dict[str, int]) -> Measurement:
+    """Compare the sum of a clock with the writes before the last read of `_write_often`."""
+    missing = MANY_WRITES + 1 - sum(clock.values())
+    if missing < 0:
+        return Measurement(f"the answer's clock {clock} counts too much", -missing, 0, "writes")
+    what = f"missing from the answer's clock {clock}" if clock else "the answer has no vector clock. Missing"
+    return Measurement(what, missing, WRITES_BEHIND_MAX, "writes")
+
+
+@rule_forbids(v.OverBudget)
 def keeps_an_answer_small(harness: Harness) -> None:
     """It has the run and the limit of the next milestone. So a file that passes that one passes this too."""
     require_contexts(harness)
-    run, early, late = _write_often(harness, ONE_CART, reads=True)
+    with harness.cluster() as run:
+        early, late = _write_often(run, ONE_CART, reads=True)
     few, many = _bytes(early.of_all), _bytes(late.answer)
     bars = (f"any message, {FEW_WRITES} writes", few), (f"answer, {MANY_WRITES} writes", many)
-    measurement = Measurement("the largest answer to a read", many, int(GROWTH * few), "bytes", bars)
+    measurement = Measurement("the largest answer to a read", many, _limit_after(early), "bytes", bars)
     harness.measured(measurement, "bytes", Sample(run, CART, late.answer))
 
 
@@ -201,10 +232,11 @@ def repairs_a_replaced_value(harness: Harness) -> None:
 
 
 def _compare_sizes(harness: Harness, story: str, *, reads: bool) -> None:
-    run, early, late = _write_often(harness, story, reads=reads)
+    with harness.cluster() as run:
+        early, late = _write_often(run, story, reads=reads)
     few, many = _bytes(early.of_all), _bytes(late.of_all)
     bars = (f"{FEW_WRITES} writes", few), (f"{MANY_WRITES} writes", many)
-    measurement = Measurement("the largest message about one cart", many, int(GROWTH * few), "bytes", bars)
+    measurement = Measurement("the largest message about one cart", many, _limit_after(early), "bytes", bars)
     harness.measured(measurement, "bytes", Sample(run, CART, late.of_all))
 
 
@@ -212,14 +244,18 @@ def _bytes(messages: list[Message]) -> int:
     return sum(len(message.payload) for message in messages)
 
 
-def _write_often(harness: Harness, story: str, *, reads: bool) -> tuple[Run, _Largest, _Largest]:
-    """Return the run, and its largest messages after a few writes and after many."""
-    with harness.cluster() as run:
-        run.say(story)
-        early = _largest_messages(run, FEW_WRITES, reads=reads)
-        late = _largest_messages(run, MANY_WRITES - FEW_WRITES, reads=reads)
-        run.expect_read("n1", "bread")
-    return run, early, late
+def _limit_after(early: _Largest) -> int:
+    """Return the most bytes that a later message may have."""
+    return int(GROWTH * _bytes(early.of_all))
+
+
+def _write_often(run: Run, story: str, *, reads: bool) -> tuple[_Largest, _Largest]:
+    """Return the largest messages after a few writes, and after many."""
+    run.say(story)
+    early = _largest_messages(run, FEW_WRITES, reads=reads)
+    late = _largest_messages(run, MANY_WRITES - FEW_WRITES, reads=reads)
+    run.expect_read("n1", "bread")
+    return early, late
 
 
 def _largest_messages(run: Run, writes: int, *, reads: bool) -> _Largest:
