@@ -175,6 +175,41 @@ def test_no_question_has_a_mutant_that(change, monkeypatch):
     assert about(5).questions == ()
 
 
+SWAPS = """\
+import kvlab
+
+
+class Shop(kvlab.Node):
+    async def put(self, key, value):
+        await self.keep({key: (self.now(), value)})
+        await self.each(self.peers, self.keep, dict(self.disk))
+
+    async def get(self, key):
+        return self.store.get(key)
+
+    async def keep(self, versions):
+        for key, version in versions.items():
+            if key not in self.disk or version > self.disk[key]:
+                self.disk[key], self.store[key] = version, version[1]
+
+    async def run(self):
+        while True:
+            await self.sleep(800)
+            for peer in self.peers:
+                self.send(peer, self.keep, dict(self.disk))
+"""
+
+
+@pytest.mark.long
+def test_no_question_is_about_servers_that_keep_swapping_their_values(monkeypatch, tmp_path):
+    change, situation = ("key not in self.disk or", "True or"), NAMED["writes_on_both_sides"]
+    runs, mutant = Runs(mydb(2), SWAPS, tmp_path), mutant_of(SWAPS, *change)
+    runs.limit = 10
+    assert {runs.answer(mutant, situation, one) for one in runs_module.VARIATIONS} == {"milk"}  # by chance
+    only_these(monkeypatch, SWAPS, change)
+    assert about(2, SWAPS, about=(situation.milestone,)).questions == ()
+
+
 @pytest.mark.long
 def test_variations_force_each_order_of_two_answers_also_after_a_cut(tmp_path):
     text = solution_text(5)

@@ -24,7 +24,7 @@ from kvlab.course.engine.traffic import recording
 from kvlab.course.mydb.harness import CART, Harness, Run
 from kvlab.course.mydb.mutation.mutants import Mutant
 from kvlab.course.mydb.mutation.situations import Situation
-from kvlab.course.mydb.mutation.story import Ending, Impossible, Story
+from kvlab.course.mydb.mutation.story import Ending, Impossible, Story, Topic
 from kvlab.course.mydb.step import FIRST_WITH_A_RING, MydbStep
 from kvlab.errors import KvlabError
 from kvlab.explain.recording.source_index import SourceIndex
@@ -186,6 +186,15 @@ class Runs:
         """Return whether it changes what any customer hears, or what any server stores in the end."""
         one, other = self.played(mutant, situation), self.played(None, situation)
         return one is None or other is None or (one.heard, one.stored) != (other.heard, other.stored)
+
+    def has_a_race(self, mutant: Mutant, situation: Situation) -> bool:
+        """Return whether the question is about a store, and the variations end with different copies.
+
+        If the servers keep swapping two values, one server may have the same in all variations by chance.
+        """
+        played = filter(None, (self.played(mutant, situation, variation) for variation in VARIATIONS))
+        copies = [sorted(one.stored.values()) for one in played if one.ending.topic is Topic.STORE]
+        return any(one != copies[0] for one in copies)
 
     def moves_the_cart(self, mutant: Mutant) -> bool:
         """Return whether it names other replicas than the unchanged file."""

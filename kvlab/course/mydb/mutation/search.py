@@ -265,4 +265,5 @@ class _Search:
             runs.played(one.mutant, situation)  # after a crash, it has no answers
         if not runs.trace_of(*one).errors <= runs.trace_of(None, one.situation).errors:
             return False
-        return all(runs.answer(*one, variation) == answer for variation in VARIATIONS)
+        is_stable = all(runs.answer(*one, variation) == answer for variation in VARIATIONS)
+        return is_stable and not runs.has_a_race(*one)
