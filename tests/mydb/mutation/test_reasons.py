@@ -172,7 +172,7 @@ def test_reason_names_each_server_that_the_line_calls(tmp_path):
 
 def test_condition_comes_before_the_end_of_the_write_that_it_decides(tmp_path):
     reason = " ".join(reason_of(tmp_path, *CASES["a write that isn't refused"]))
-    assert reason.index("but only with the change") < reason.index("`put` ends with")
+    assert reason.index("if len(servers) < need:") < reason.index("`put` ends with")
 
 
 def test_refusal_comes_before_the_store_that_it_leaves_empty(tmp_path):
@@ -195,6 +195,26 @@ def test_loop_that_ends_early_is_compared_in_the_same_turn(tmp_path):
         "(`wrong` is empty). Without it, the condition is false (`wrong` is a list of 1 number, `[0]`)"
         in reason
     )
+
+
+def test_different_turns_of_a_loop_are_not_compared(tmp_path):
+    walk = """\
+        todo = [0]
+        while todo:
+            depth = todo.pop()
+            if depth == 2:
+                await self.send_all()
+            else:
+                todo += self.disk.get("children", [[], []])[depth]
+
+    async def send_all(self):
+"""
+    text = RESENDS.replace("    async def resend(self):\n", f"    async def resend(self):\n{walk}")
+    line = 'self.disk["children"] = [[1], [2]]'
+    text = text.replace("self.disk[key] = time\n", f"self.disk[key] = time\n        {line}\n")
+    reason = " ".join(reason_of(tmp_path, "a_cut", line, "pass", text))
+    assert "n3 has nothing" in reason
+    assert "`depth` is `0`" not in reason  # there, the condition is false in both runs
 
 
 @pytest.mark.parametrize(

@@ -107,6 +107,9 @@ def _stores(runs: Comparison, nodes: Sequence[str]) -> Iterator[str]:
     usual = {node: runs.usual.last_change_of_the_cart(node) for node in nodes}
     node = _node_to_tell_of(runs, nodes)
     fork, *stored = _store(runs, node, (changed[node], usual[node]))
+    refusals = _refusals(runs)
+    if refusals.count(None) == 1:  # a function that raises hides its condition from the lines that store
+        fork = _fork_before(runs, *refusals) or fork
     write = _last_write(runs, only_if_it_differs=bool(changed[node] or usual[node]))
     is_stored_later = any(
         run.part_of(one.step) > run.part_of(run.requests[-1].steps[0]) for run, one in answering_lines(runs)
@@ -173,7 +176,7 @@ def _last_request(runs: Comparison, change: Sequence[str]) -> Iterator[str]:
     copies = [*_copies_before_a_read(runs, changed, usual)] if requests[0].is_a_read else []
     called = _both_calls(_method_on(requests[0]), *calls)
     ends = _last_line(changed), _last_line(usual)
-    refusals = [one if one.statement.kind is StatementKind.RAISE else None for one in ends]
+    refusals = _refusals(runs)
     fork = ""
     if any(refusals):
         fork = _fork_before(runs, *refusals)
@@ -186,10 +189,16 @@ def _last_request(runs: Comparison, change: Sequence[str]) -> Iterator[str]:
         yield from (*change, *copies, called, fork)
     else:  # a run has ended before its calls
         yield from (*change, *copies, fork, called)
-    yield both(
-        _end(runs.changed, changed) + _source_of_the_result(runs.changed),
-        _end(runs.usual, usual) + _source_of_the_result(runs.usual),
-    )
+    # A right file doesn't depend on the order of the answers, so only tell that of a harmful change.
+    source = "" if _is_harmless(runs) else _source_of_the_result(runs.changed)
+    yield both(_end(runs.changed, changed) + source, _end(runs.usual, usual))
+
+
+def _refusals(runs: Comparison) -> list[Execution | None]:
+    """Return the `raise` that has ended the last request, or None: with the change, and without it."""
+    calls = (run.call_of(run.requests[-1]) for run in (runs.changed, runs.usual))
+    ends = (_last_line(call) if call else None for call in calls)
+    return [one if one and one.statement.kind is StatementKind.RAISE else None for one in ends]
 
 
 def _copies_before_a_read(runs: Comparison, changed: Call, usual: Call) -> Iterator[str]:

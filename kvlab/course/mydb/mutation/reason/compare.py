@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 from kvlab.course.mydb.mutation.mutants import Mutant
 from kvlab.course.mydb.mutation.reason.answer_origin import answering_lines, way_to_the_answer
+from kvlab.course.mydb.mutation.reason.effects import EITHER_WAY
 from kvlab.course.mydb.mutation.reason.first_difference import first_difference
 from kvlab.course.mydb.mutation.reason.propagation import Comparison
 from kvlab.course.mydb.mutation.reason.recorded_story import RecordedStory, record_story
@@ -57,7 +58,9 @@ def _compared(changed: RecordedStory, usual: RecordedStory, line: int) -> Reason
         told = relevant or [first]
         change, is_complete = [one.words for one in told], bool(relevant)
         runs = runs._replace(first=told[-1].at, told=" ".join(change))
-    steps = filter(None, way_to_the_answer(runs, change))
+    steps = [*filter(None, way_to_the_answer(runs, change))]
+    if steps and steps[0].startswith(EITHER_WAY):  # the reader hasn't heard of two ways yet
+        steps[0] = "With or without the change" + steps[0].removeprefix(EITHER_WAY)
     return Reason(tuple(with_dots_named(steps, (changed, usual))), is_complete)
 
 

@@ -30,6 +30,7 @@ from kvlab.explain.recording.value_snapshots import MISSING, Field, changed_part
 from kvlab.explain.text.times import spoken
 from kvlab.explain.text.words import call_text, fits, full_text, name_of, short
 
+EITHER_WAY = "Either way"
 CALL_ROOM = 40
 OPERANDS_MAX, EFFECTS_MAX = 3, 2
 
@@ -59,7 +60,7 @@ class Line(NamedTuple):
 def both(changed: str, usual: str) -> str:
     """Say what happens in each run. If that's the same, say it once."""
     if changed == usual:
-        return f"Either way, {changed}."
+        return f"{EITHER_WAY}, {changed}."
     return f"With the change, {changed}. Without it, {usual}."
 
 

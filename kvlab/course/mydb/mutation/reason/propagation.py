@@ -43,6 +43,7 @@ def last_fork(runs: Comparison, answer: Line) -> str:
     missed = None  # the last link that the other run hasn't reached
     for link in _way_to(_source_in_one_run(runs, answer) or answer.execution):
         twins = _twins_in_similar_calls(Line(run, link), other)
+        twins = [twin for twin in twins if not _is_another_turn(Line(run, link), twin)]
         if not twins:
             missed = link
             continue
@@ -62,6 +63,15 @@ def last_fork(runs: Comparison, answer: Line) -> str:
             return "" if is_told else f"{_where(changed, usual)} {both(*pair)}"
         missed = None
     return _only_in_one_run(runs, Line(run, missed), is_dated=True) if missed else ""
+
+
+def _is_another_turn(header: Line, twin: Execution) -> bool:
+    """Return whether the twin goes the other way, but so does this loop in a turn with the twin's values."""
+    one, values = header.execution, operands(twin)
+    if twin.enters == one.enters or not values:
+        return False
+    turns = (turn for turn in one.call.executions if turn.statement is one.statement)
+    return any(turn.enters == twin.enters and not are_different(operands(turn), values) for turn in turns)
 
 
 def _exit_after(header: Execution) -> Execution | None:
