@@ -192,7 +192,7 @@ def test_unchanged_file_that_a_newer_check_fails_has_no_changes_to_blame():
 
 @pytest.mark.long
 def test_jump_lists_its_milestones_until_the_code_changes_and_a_full_screen_only_the_first(check):
-    start = NAMES.index("replaces_what_was_read")
+    start = NAMES.index("takes_turns_at_one_server")
     verdict = check(after(start + 1), at(start))
     skipped = range(start + 1, verdict.progress.reached)
     rows = screen(verdict)

@@ -36,6 +36,20 @@ def test_student_with_names_and_no_clock_has_the_function_of_the_tip(student, na
     assert tip.partition("```python")[2].partition("```")[0] in files[name]
 
 
+@pytest.mark.long
+def test_lines_of_the_last_tip_fit_a_file_that_has_only_what_the_milestones_asked_for(tmp_path):
+    """The student has solved the two milestones before without our lines, and now pastes these."""
+    name = "keeps_both_writes"
+    before = {milestone: before for milestone, before, _ in steps_of("dead_names")}[name]
+    diff = mydb(6).milestone_hints(name)[-1].text.split("```")[1].splitlines()[1:]
+    rows = [row[1:] for row in diff if not row.startswith("-")]
+    constants = [row for row in rows if not row.startswith(" ")]
+    methods = [
+        row for row in rows if row.startswith(" ")
+    ]  # at the end of the class, they replace the old ones
+    assert first_failure(6, "\n".join([*constants, before, *methods]), tmp_path) == "unites_two_copies"
+
+
 def test_task_and_tips_name_put_where_its_context_must_cover_an_older_write():
     """The student with a list returns only the new write from `put`, and first fails because of that here."""
     name = "keeps_a_replaced_value_away"

@@ -1,6 +1,7 @@
 """Work on chapter 6 from 6b2333b8, which had 22 milestones there. Three of them have been split since."""
 
 import json
+import re
 import tarfile
 from pathlib import Path
 
@@ -64,12 +65,17 @@ def test_student_whose_earlier_milestone_is_broken_keeps_the_code_that_got_furth
     assert now["text"] == then["text"]
 
 
+def table_without_percents():
+    """How similar two files are depends on the code in today's tips, which doesn't count."""
+    return re.sub(rb"\(\d+%\)", b"", (REPORTS / "table.csv").read_bytes())
+
+
 @pytest.mark.processes
 def test_class_keeps_its_grades_and_its_printed_sheets(monkeypatch):
     monkeypatch.chdir("class")
-    table = (REPORTS / "table.csv").read_bytes()
+    table = table_without_percents()
     sheets = {path.read_bytes() for path in REPORTS.glob("questions*.html")}
     result = kvlab("grade subs --chapter mydb-6 --seed 1 --questions --no-cap --jobs 1")
     assert result.exit_code == 0, result.output
-    assert (REPORTS / "table.csv").read_bytes() == table
+    assert table_without_percents() == table
     assert sheets <= {path.read_bytes() for path in REPORTS.glob("questions*.html")}
