@@ -119,6 +119,7 @@ class NodeHost(OwnHost):
     tasks_class, store_class, disk_class = Tasks, Values, NodeDisk
     calls_class: type[Calls] = Calls
     """To watch a node's steps, explain/recording/hooks.py puts subclasses here."""
+    faults = (*OwnHost.faults, Endless)  # kvlab calls a marked method outside of any task
 
     def __init__(self, *arguments: Any, **more: Any) -> None:
         self._unsaved: dict[tuple[str, bytes], bytes | None] = {}

@@ -15,7 +15,7 @@ from kvlab.messages import Member, Refused
 from kvlab.stages import Stage
 from kvlab.usercode import load_file
 from kvlab.usercode.load_file import NotWritten, PieceFailed
-from kvlab.usercode.loop_guard import Guard
+from kvlab.usercode.loop_guard import Endless, Guard
 from kvlab.world.host import Host
 
 T = TypeVar("T")
@@ -58,6 +58,8 @@ class OwnHost(Host):
         """Turn an error of the reader's code into one that names the line. Keeps errors of kvlab."""
         if isinstance(error, KvlabError):
             return error
+        if isinstance(error, Endless):
+            return error.error
         return load_file.failed(error, *self._files)
 
     def refusal(self, error: BaseException) -> Refused:

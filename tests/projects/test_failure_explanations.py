@@ -12,7 +12,9 @@ import pytest
 from kvlab.course import verdict_json
 from kvlab.course.catalog import find_exercise
 from kvlab.course.engine.counterexample_text import counterexample_lines, lines_before_the_trace
+from kvlab.course.engine.run_checks import PartRunner
 from kvlab.course.engine.status_text import SHRINKING
+from kvlab.course.mydb.step import mydb
 from kvlab.course.runner.child_process import check_piece
 from kvlab.course.runner.design_checker import DesignChecker
 from kvlab.course.runner.job import CheckOptions
@@ -21,6 +23,7 @@ from kvlab.course.verdict_text import ROWS, Layout, verdict_lines
 from kvlab.explain.violation import Crash, TooSlow
 from kvlab.grade.output.feedback import report
 from kvlab.usercode.loop_guard import Endless
+from tests.mydb.edits import edited
 from tests.projects.alone import ALONE
 from tests.projects.designs import SUBTLE, design
 from tests.projects.mistakes import assert_violation, like
@@ -108,6 +111,16 @@ def test_endless_loop_ends_with_its_line(tmp_path: Path, check: str) -> None:
     assert verdict.checks[0].outcome is CheckOutcome.ENDLESS
     assert first(verdict).counterexample.events[-1].text.endswith(" is stuck.")
     assert_violation(first(verdict), like(Crash, is_endless=True, line=6))
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("chapter", "head"), [(4, "def replicas(self, key):"), (7, "def alive(self, node):")]
+)
+def test_endless_loop_in_a_marked_method_is_explained(chapter, head, tmp_path):
+    file = edited(chapter, {head: f"{head}\n        while self.me: pass"}, tmp_path)
+    failure = PartRunner(mydb(chapter), file, seed=1).explained(mydb(chapter).check_parts()[0]).failure
+    assert (failure.code, failure.counterexample.no_steps) == ("while self.me: pass", None)
 
 
 def test_replay_of_an_empty_endless_loop_doesnt_wait_for_the_guard(tmp_path, monkeypatch):
