@@ -2,6 +2,7 @@
 
 import ast
 import gc
+import re
 import sys
 import weakref
 
@@ -16,7 +17,7 @@ from kvlab.course.engine.data_growth import (
     GrowthMeter,
     Site,
 )
-from kvlab.course.engine.growth_sites import MEASURE, add_growth_sites
+from kvlab.course.engine.growth_sites import MEASURE, SCAN, add_growth_sites
 from kvlab.course.engine.run_checks import PartRunner
 from kvlab.course.mydb.step import mydb
 from kvlab.course.verdict import CheckOutcome
@@ -107,6 +108,61 @@ def test_line_that_enlarges_a_list_is_blamed_and_not_those_that_copy_or_send_it(
     assert cluster.meter.repeating() is None
 
 
+def appended(cluster, count):
+    """Build a list without an `await`, and scan it in each turn. Stop at a verdict."""
+    found = []
+    while len(found) < count and not cluster.runaways:
+        cluster.meter.measure(found, SITE._replace(is_in_place=True)).append("n2")
+        assert cluster.meter.scan(found) is found
+    return found
+
+
+def test_list_that_is_scanned_while_it_grows_ends_a_loop_without_an_await():
+    appended(cluster := Cluster(), 20_000)
+    said = "`dots` has grown from 100 to 14,141 items. It has the same items again and again, such as 'n2'."
+    assert cluster.runaways == [Growth(7, f"{said} Is it in an endless loop?")]
+
+
+def test_large_table_may_be_scanned_for_many_keys():
+    table = appended(cluster := Cluster(), 14_000)
+    for _ in range(20_000):
+        cluster.meter.scan(table)
+    assert not cluster.runaways
+
+
+def test_await_ends_the_count_of_scanned_items_and_the_suspicion():
+    table = appended(cluster := Cluster(), 14_000)
+    assert cluster.meter.growing_at_once().line == 7
+    cluster.waits += 1
+    assert cluster.meter.growing_at_once() is None
+    for _ in range(1000):
+        cluster.meter.measure(table := [*table, "n2"], Site(8, "`table`"))
+    assert not cluster.runaways
+
+
+def test_small_table_is_not_named_as_the_cause_of_an_endless_loop():
+    appended(cluster := Cluster(), 2000)
+    assert cluster.meter.growing_at_once() is None
+
+
+@pytest.mark.parametrize(
+    ("line", "count"),
+    [
+        ("set(a)", 1),
+        ("dict.fromkeys(a)", 1),
+        ("2 not in a", 1),
+        ("a.count(2)", 1),
+        ("len(a); a[0]; a == a; max(a, a); a.pop()", 0),
+    ],
+)
+def test_line_in_a_while_loop_tells_what_it_scans(line, count):
+    add_growth_sites(tree := ast.parse(f"list(a)\nwhile True:\n    {line}\n    break"))
+    seen = []
+    names = {"a": [1], SCAN: lambda value: seen.append(value) or value}
+    exec(compile(ast.fix_missing_locations(tree), "mine.py", "exec"), names)
+    assert seen == [[1]] * count
+
+
 def measured(source):
     """Run this code, and return its variables, and the name and value at each of its sites."""
     add_growth_sites(tree := ast.parse(source))
@@ -184,6 +240,30 @@ def test_verdict_names_the_milestone_the_value_and_the_line(name, tmp_path):
     assert found.headline.startswith(f"Your data keeps growing in line {line}: {NAMED[name]} has grown")
     assert (result.outcome, bool(result.milestone)) == (CheckOutcome.ENDLESS, True)
     assert (found.scenario, result.failure.scenario) == ("", ""), "a replay would fill the memory"
+
+
+WALK = """
+    def walk(self, key):
+        found = []
+        while {condition}:
+            {turn}  # grows
+"""
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("condition", "turn", "ending"),
+    [
+        ("len(set(found)) < N", "found.append(self.me)", "Is it in an endless loop?"),
+        ("found or N", "found = found + [self.me]", "Is it in an endless loop?"),
+        ("found or N", "found.append(self.me)", "such as 'n1'."),  # here, the steps run out first
+    ],
+)
+def test_endless_loop_names_the_list_that_grows_in_it(condition, turn, ending, tmp_path):
+    file = edited(4, {"": WALK.format(condition=condition, turn=turn)}, tmp_path)
+    said = first_failure(4, file).failure.counterexample.headline
+    assert re.search(rf"line {growing_lines(file)[0]}[:,] `found` has grown", said)
+    assert said.endswith(ending)
 
 
 @pytest.mark.long

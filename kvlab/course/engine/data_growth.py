@@ -5,6 +5,9 @@ happens in the cluster. So each cluster has an *allowance*, which rises with eac
 A value *runs away* if it has doubled again and again, and is larger than that. Even then the check goes on,
 until the work on such values exceeds a budget.
 
+A loop without an `await` has the step budget. But if each turn goes through a list that grows, as
+`set(found)` does, its steps take ever longer. So such items are counted too.
+
 Invariant: only counts decide. So a slow or busy machine gives the same verdict.
 """
 
@@ -42,6 +45,8 @@ BLAMED_WORK_BYTES = WORK_BYTES // 10
 """The work from which a runaway value is the reason that we give, if the check fails in another way first."""
 VALUE_BYTES_MAX = 200_000_000
 """The size at which a value ends the check at once. The next doublings would fill the memory."""
+SCANNED_ITEMS_MAX = 100_000_000
+"""The items of ever longer sequences that Python may copy or search between two `await`s."""
 SMALL_BYTES = 1000
 """The size below which we don't look at a value."""
 CONTAINED_SHARE = 20
@@ -73,6 +78,7 @@ _UNITS: dict[type, Unit] = {
     **dict.fromkeys((bytes, bytearray), Unit.BYTES),
     str: Unit.CHARACTERS,
 }
+_SEQUENCES = (list, tuple, deque)
 _SMALL_LENGTHS = {kind: SMALL_BYTES // unit.bytes_each for kind, unit in _UNITS.items()}
 
 
@@ -97,6 +103,8 @@ class _History:
     doubled_to: int = 0
     doubled_at_wait: int = -1
     doublings: int = -1  # the first length isn't one
+    doublings_at_once: int = 0
+    """Those that have followed the last one of `doublings`, with no `await` in between."""
     has_run_away: bool = False
     excess: int = 0
     """By how much this site has beaten the cluster's longest values. A line that only copies gets none."""
@@ -106,6 +114,10 @@ class _History:
     @property
     def largest_bytes(self) -> int:
         return self.largest * self.unit.bytes_each
+
+    @property
+    def keeps_doubling(self) -> bool:
+        return self.doublings >= DOUBLINGS
 
 
 class Growth(NamedTuple):
@@ -128,6 +140,7 @@ class GrowthMeter:
         self.work_bytes = 0
         """What counts against WORK_BYTES so far."""
         self._runaway_bytes = 0  # the largest value that has run away
+        self._scanned_items, self._longest_scanned, self._scanned_at_wait = 0, 0, -1
 
     def allow_write(self, size: int) -> None:
         """Raise the allowance, because a client writes a key and a value of this many bytes."""
@@ -140,6 +153,23 @@ class GrowthMeter:
             self._note(value, site)
         return value
 
+    def scan(self, value: T) -> T:
+        """Note that Python goes through this value in one step, and return that value."""
+        if type(value) in _SEQUENCES:
+            self._count_scanned(len(value))  # type: ignore[arg-type]
+        return value
+
+    def growing_at_once(self) -> Growth | None:
+        """Return a large value that has doubled again and again since the last `await`."""
+        waits = self._count_waits() - self._waits_at_start
+        return self._cause_among(
+            lambda history: (
+                history.doubled_at_wait == waits
+                and history.doublings_at_once >= DOUBLINGS
+                and history.largest_bytes > ALLOWANCE_BYTES
+            )
+        )
+
     def runaway(self) -> Growth | None:
         """Return a value that has run away for a while, or None. If several have, return their cause.
 
@@ -148,11 +178,25 @@ class GrowthMeter:
         if self.work_bytes < BLAMED_WORK_BYTES:
             return self._cause_among(lambda history: history.has_run_away and bool(history.repeated))
         size = self._runaway_bytes // CONTAINED_SHARE
-        return self._cause_among(lambda history: history.largest_bytes >= size)
+        return self._cause_among(lambda history: history.keeps_doubling and history.largest_bytes >= size)
 
     def repeating(self) -> Growth | None:
         """Return a sequence that keeps getting the same items, even if it's within its allowance."""
-        return self._cause_among(lambda history: bool(history.repeated))
+        return self._cause_among(lambda history: history.keeps_doubling and bool(history.repeated))
+
+    def _count_scanned(self, items: int) -> None:
+        """Count a sequence if it's the longest since the last `await`. End the check if that's too much.
+
+        A table of constant size counts only once, however many keys are looked up in it.
+        """
+        if (waits := self._count_waits()) != self._scanned_at_wait:
+            self._scanned_items, self._longest_scanned, self._scanned_at_wait = 0, 0, waits
+        if items > self._longest_scanned:
+            self._scanned_items, self._longest_scanned = self._scanned_items + items, items
+        if self._scanned_items > SCANNED_ITEMS_MAX:
+            self._scanned_items = 0
+            if growth := self.growing_at_once():
+                self._on_runaway(growth._replace(text=f"{growth.text} Is it in an endless loop?"))
 
     def _note(self, value: Any, site: tuple[int, str, bool]) -> None:
         """Add a value that isn't small to the history of its site, and charge it if it runs away.
@@ -170,9 +214,14 @@ class GrowthMeter:
                 self._longest[unit.rank] = length
         if length >= 2 * history.doubled_to:
             if waits != history.doubled_at_wait:
-                history.doublings += 1
-                history.repeated = _repeats_in(value) if history.doublings >= DOUBLINGS else ""
+                history.doublings, history.doublings_at_once = history.doublings + 1, 0
+            else:
+                history.doublings_at_once += 1
+            has_doubled_often = max(history.doublings, history.doublings_at_once) >= DOUBLINGS
+            history.repeated = _repeats_in(value) if has_doubled_often else ""
             history.doubled_to, history.doubled_at_wait = length, waits
+        if unit is Unit.ITEMS and not is_in_place:
+            self._count_scanned(length)
         size = length * unit.bytes_each
         allowance = ALLOWANCE_BYTES + BYTES_PER_WAIT * waits + BYTES_PER_WRITTEN_BYTE * self._written_bytes
         if size > allowance and history.doublings >= DOUBLINGS:
@@ -186,12 +235,8 @@ class GrowthMeter:
             self._on_runaway(_described(Site(*site), history))
 
     def _cause_among(self, fits: Callable[[_History], bool]) -> Growth | None:
-        """Among the values that have doubled often and that fit, return the one that made the others grow."""
-        grown = [
-            (Site(*site), history)
-            for site, history in self._histories.items()
-            if history.doublings >= DOUBLINGS and fits(history)
-        ]
+        """Among the values that fit, return the one that made the others grow."""
+        grown = [(Site(*site), history) for site, history in self._histories.items() if fits(history)]
         if not grown:
             return None
         return _described(*min(grown, key=lambda one: (one[1].unit.rank, not one[0].line, -one[1].excess)))
@@ -206,7 +251,7 @@ def _described(site: Site, history: _History) -> Growth:
 
 def _repeats_in(value: Iterable[object]) -> str:
     """Return a sentence that names an item of a sequence, if most of its items are repeats. Otherwise ""."""
-    if not isinstance(value, list | tuple | deque):
+    if not isinstance(value, _SEQUENCES):
         return ""
     sample = [*islice(list.__iter__(value) if isinstance(value, list) else value, SAMPLE_ITEMS)]
     if not all(map(_is_short_and_plain, sample)):  # so no code of the design runs, and it takes little time

@@ -1,6 +1,7 @@
 """Rewrite a design's syntax tree, so each line that can make a value grow passes it to a GrowthMeter.
 
 `dots = mine + theirs` becomes `dots = MEASURE(mine + theirs, site)`. That call returns its first argument.
+In a `while` loop, `set(found)` becomes `set(SCAN(found))`.
 """
 
 from __future__ import annotations
@@ -13,13 +14,15 @@ from typing import Any
 
 from kvlab.course.engine.data_growth import Site
 
-MEASURE = "__kvlab_measure__"
-"""The name under which the rewritten code finds `GrowthMeter.measure`."""
+MEASURE, SCAN = "__kvlab_measure__", "__kvlab_scan__"
+"""The names under which the rewritten code finds `GrowthMeter.measure` and `GrowthMeter.scan`."""
 NAME_MAX = 50
 """The characters of an expression to show."""
 
 _ADDING_METHODS = {"add", "append", "appendleft", "extend", "extendleft", "insert", "setdefault", "update"}
 _BUILDING_CALLS = {"format", "join", "repr", "sum"}
+_SCANNING_CALLS = {"Counter", "fromkeys", "frozenset", "list", "max", "min", "set", "sorted", "sum", "tuple"}
+_SCANNING_METHODS = {"copy", "count", "index", "remove"}
 _FIELDS_TO_KEEP = {"annotation", "returns", "pattern", "format_spec"}
 """Python allows no call as a pattern or a format, and some libraries read the text of an annotation."""
 
@@ -31,11 +34,15 @@ def add_growth_sites(tree: ast.AST) -> None:
     after: dict[ast.AST, list[ast.stmt]] = {
         child: _measure_target(child) for _, child in _edges(tree) if isinstance(child, ast.AugAssign)
     }
+    loops = [child for _, child in _edges(tree) if isinstance(child, ast.While)]
+    scanned = {child for loop in loops for parent, child in _edges(loop) if _is_scanned(parent, child)}
 
     def replacement(child: Any) -> list[Any]:
         """Return the nodes that take the place of this one."""
         if not isinstance(child, ast.AST):
             return [child]
+        if child in scanned:
+            return [_call(SCAN, child)]
         return [_measured(child, sites[child]) if child in sites else child, *after.get(child, ())]
 
     for parent in list(ast.walk(tree)):
@@ -71,6 +78,18 @@ def _site_of(parent: ast.AST, node: ast.AST) -> Site | None:
         case _:
             named = node
     return Site(node.lineno, _name_of(named)) if _builds_a_value(node) else None
+
+
+def _is_scanned(parent: ast.AST, node: ast.AST) -> bool:
+    """Return whether this is a variable, and its parent may go through all of its items."""
+    if not isinstance(node, ast.Name | ast.Attribute | ast.Subscript):
+        return False
+    match parent:
+        case ast.Call(func=ast.Name(id=name) | ast.Attribute(attr=name), args=[only]):
+            return only is node and name in _SCANNING_CALLS
+        case ast.Compare(ops=[ast.In() | ast.NotIn()], comparators=[container]):
+            return container is node
+    return isinstance(parent, ast.Attribute) and parent.attr in _SCANNING_METHODS
 
 
 def _builds_a_value(node: ast.AST) -> bool:
@@ -119,5 +138,9 @@ def _name_of(node: ast.expr) -> str:
 
 def _measured(value: Any, site: Site) -> ast.expr:
     """Return the syntax tree of a call that measures the expression `value`."""
-    fields = ast.Constant(tuple(site))  # type: ignore[arg-type]
-    return ast.copy_location(ast.Call(ast.Name(MEASURE, ast.Load()), [value, fields], []), value)
+    return _call(MEASURE, value, ast.Constant(tuple(site)))  # type: ignore[arg-type]
+
+
+def _call(name: str, value: Any, *more: ast.expr) -> ast.expr:
+    """Return the syntax tree of a call, with the source position of its first argument."""
+    return ast.copy_location(ast.Call(ast.Name(name, ast.Load()), [value, *more], []), value)

@@ -20,7 +20,7 @@ from types import CodeType, ModuleType
 from typing import NoReturn
 
 from kvlab.course.engine.data_growth import Growth, GrowthMeter
-from kvlab.course.engine.growth_sites import MEASURE, add_growth_sites
+from kvlab.course.engine.growth_sites import MEASURE, SCAN, add_growth_sites
 from kvlab.course.engine.requirements import STRETCHES, WAIT_STEPS
 from kvlab.course.verdict import Hotspot
 from kvlab.design.disk.serialize import MODULE
@@ -118,6 +118,8 @@ class Meter:
             said = f"{self._stretch:,} steps without an `await`. Is it an endless loop?"
             if self.left < 0:
                 said = f"{self._steps:,} steps in one check. Does it work, wake up or send far too often?"
+            elif (growth := self.growth.growing_at_once()) and growth.line:
+                said += f" In line {growth.line}, {growth.text}"
             said = f"customers would wait forever: your code took more than {said}"
             error = PieceFailed(self._file, line_in(self._file), said)
             self.error = self.error or error
@@ -192,13 +194,15 @@ def run_counted(path: Path, tasks: Tasks | None = None, growth: GrowthMeter | No
     `tasks` manages the coroutines of the node that will run it. Pass None if you only inspect the module.
     `growth` measures the values of that node's cluster.
     """
+    growth = growth or METER.new_growth_meter()
     counters = {
         _TICKS: METER.ticks,
         _STEP: METER.ticks.__next__,
         _LOOP: compress,  # it takes one tick with each item of the loop
         _WAIT: METER.charge_wait,
         _CALLS: METER.calls,
-        MEASURE: (growth or METER.new_growth_meter()).measure,
+        MEASURE: growth.measure,
+        SCAN: growth.scan,
     }
     return execute(path, MODULE, builtins_for(tasks) | counters, _compile_with_counters)
 

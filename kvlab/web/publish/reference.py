@@ -373,7 +373,10 @@ def growth_limits() -> Iterator[str]:
         f"* If a run fails in another way after {data_growth.BLAMED_WORK_BYTES // 10**6} MB of such work, "
         "the report names the growing value. If that value has the same items again and again, any amount "
         "of such work is enough.\n"
-        f"* A single value of more than {data_growth.VALUE_BYTES_MAX // 10**6} MB ends the check at once."
+        f"* A single value of more than {data_growth.VALUE_BYTES_MAX // 10**6} MB ends the check at once.\n"
+        "* A loop without an `await` may copy or search a growing list in each turn, as `set(found)` does. "
+        f"That ends the check after {data_growth.SCANNED_ITEMS_MAX // 10**6} million items in all. Only a "
+        "list that is longer than all before it counts, so you can look up many keys in one ring."
     )
 
 
