@@ -10,6 +10,7 @@ import time
 import traceback
 from collections import Counter
 from collections.abc import Callable, Mapping
+from difflib import get_close_matches
 from functools import lru_cache
 from importlib.machinery import ModuleSpec, SourceFileLoader
 from pathlib import Path
@@ -78,9 +79,24 @@ def failed(error: BaseException, *files: str | Path) -> PieceFailed:
     if isinstance(error, NotImplementedError):
         return NotWritten(path, line, f"{name or 'this'} is not written yet")
     said = described(error)
+    if meant := _meant_attribute(error):
+        said = f"{said}. Did you mean `self.{meant}`?"
     if not line:
         said = f"kvlab can't use what it returned: {said}"
     return PieceFailed(path, line, said)
+
+
+def _meant_attribute(error: BaseException) -> str:
+    """Return the attribute of `self` that a method has probably misspelled, if that's the error. Else ""."""
+    frames = [frame for frame, _ in traceback.walk_tb(error.__traceback__)]
+    if not (isinstance(error, AttributeError) and isinstance(error.name, str) and frames):
+        return ""
+    if error.obj is None or error.obj is not frames[-1].f_locals.get("self"):
+        return ""
+    known = sorted(set(map(str, object.__dir__(error.obj))) - {error.name})
+    # With a cutoff that is low enough for `dsik`, difflib would also take `seen` for `send`.
+    swapped = [name for name in known if sorted(name) == sorted(error.name)]
+    return next(iter(swapped or get_close_matches(error.name, known, n=1, cutoff=0.8)), "")
 
 
 def file_state(path: Path) -> object:

@@ -121,6 +121,21 @@ def test_a_mistake_names_its_line_and_what_to_write(design, body, advice):
 
 
 @pytest.mark.parametrize(
+    ("typed", "ending"),
+    [
+        ("self.dsik", "'dsik'. Did you mean `self.disk`?"),
+        ("self.peer", "'peer'. Did you mean `self.peers`?"),
+        ("self.kep", "'kep'. Did you mean `self.keep`?"),
+        ("self.seen", "'seen'"),  # `send` is near, but it's more likely that `__init__` lacks a line
+        ("key.dsik", "'dsik'"),
+    ],
+)
+def test_misspelled_attribute_of_the_node_gets_a_suggestion(design, typed, ending):
+    said, _ = said_about(design(f"{PUT}{typed}  # <{KEEP}"))
+    assert said.endswith(f"has no attribute {ending}")
+
+
+@pytest.mark.parametrize(
     ("body", "advice"),
     [
         ("promise = ['linearizable']  # <", "Did you mean `promises`?"),
