@@ -282,7 +282,7 @@ def test_optional_milestone_costs_no_point_and_a_grader_skips_it(check):
     assert ["passes too" in " ".join(screen(one)) for one in verdicts] == [False, True, False]
     saved = [replace(one, progress=replace(one.progress, checkpoint=at(1))) for one in verdicts[:2]]
     pages = [milestone_view(one, "")["said"] for one in saved]
-    assert [said.partition("The optional one ")[2] for said in pages] == ["is left", "passes too"]
+    assert pages == [f"all 1 milestones pass. The optional one {end}" for end in ("is left", "passes too")]
     missed = replace(verdicts[0].progress.optional, measurement=Measurement("the search", 90, 60, "keys"))
     assert screen(replace(verdicts[0], progress=replace(verdicts[0].progress, optional=missed)))[-1].split()[
         :2

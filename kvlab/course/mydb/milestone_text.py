@@ -104,8 +104,8 @@ def position(verdict: Verdict) -> str:
 
 
 def all_passed(verdict: Verdict) -> str:
-    """Return a phrase such as "7 milestones and all 4 checks pass", for a verdict that has passed."""
-    return f"{len(required(verdict))} milestones and all {len(verdict.checks)} checks pass"
+    """Return a phrase such as "all 7 milestones pass", for a verdict that has passed."""
+    return f"all {len(required(verdict))} milestones pass"
 
 
 def progress_bar(verdict: Verdict) -> str:

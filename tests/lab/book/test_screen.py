@@ -607,7 +607,7 @@ def test_page_shows_one_milestone_at_a_time_and_says_when_one_breaks(tmp_path, m
         await shows(pilot, app, "Next: A full server")
         await pilot.press("t")
         mine.piece(of).write_text(solution_text(1))
-        await shows(pilot, app, "Checked: 9 milestones and all")
+        await shows(pilot, app, "Checked: all 9 milestones pass")
 
     book(build, 1, "exercise")
 
