@@ -106,8 +106,12 @@ class Progress(msgspec.Struct, frozen=True):
     @property
     def unlisted_keys(self) -> list[str]:
         """Return the keys that work now, although the last line may have no room for them."""
-        keys = {"m": self.chapter.milestones, "?": skipped_pitfall(self.verdict)}
-        return ["\n", "w", *(key for key, works in keys.items() if works)]
+        keys = ["\n", "w"]
+        if self.chapter.milestones:
+            keys.append("m")
+        if skipped_pitfall(self.verdict):
+            keys.append("?")
+        return keys
 
     def _milestone_keys(self) -> dict[str, str]:
         milestone, first = current_milestone(self.verdict), self.verdict.first
@@ -384,8 +388,9 @@ def _ask_about_pitfall(mine: Workspace, now: Progress) -> None:
 
     click.echo()
     try:
-        with contextlib.suppress(click.Abort):
-            predict_milestone(now.chapter, mine, skipped_pitfall(now.verdict), 1, choose)
+        predict_milestone(now.chapter, mine, skipped_pitfall(now.verdict), seed=1, choose=choose)
+    except click.Abort:
+        return
     except UserError as error:
         say(f"No question: {error}.")
 

@@ -70,7 +70,7 @@ def colored(text: str, color: str = "") -> list[Line]:
 
 def _wrap_all(paragraphs: Sequence[Line], columns: int) -> list[Line]:
     """Wrap each of these paragraphs, and keep its color."""
-    return [line for text, color in paragraphs for line in colored(wrapped(text, columns=columns), color)]
+    return [line for text, color in paragraphs for line in milestone_text.wrap_in_color(text, color, columns)]
 
 
 class Layout(msgspec.Struct, frozen=True, kw_only=True):
@@ -123,12 +123,7 @@ def verdict_lines(
         layout = replace(layout, report_columns=report_columns)
         return _first_failure_of_a_design(verdict, title, again, layout, tracing=tracing)
     if verdict.progress.current is not None and verdict.first is not None:
-        where = [
-            (f"You are at milestone {verdict.progress.reached + 1}: {verdict.progress.current.rule}", "")
-        ]
-        if verdict.progress.has_regressed:
-            where = milestone_text.regression_paragraphs(verdict, with_rule=True)
-        lines += [*_wrap_all(where, columns), ("", "")]
+        lines += [*_wrap_all(milestone_text.place_paragraphs(verdict), columns), ("", "")]
     elif skipped := [*milestone_text.skipped_lines(verdict, columns, 0 if folded else None)]:
         lines += [*skipped, ("", "")]
     if folded:

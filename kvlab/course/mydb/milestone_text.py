@@ -140,11 +140,21 @@ def report_heading(verdict: Verdict) -> list[tuple[str, str]]:
     found = first.failure.counterexample
     is_named = found is not None and current.rule == (found.rule or found.check)
     if verdict.progress.has_regressed:
-        return regression_paragraphs(verdict, with_rule=not is_named)
+        return _regression_paragraphs(verdict, with_rule=not is_named)
     return [] if is_named else [(f"Milestone: {current.rule}", "")]
 
 
-def regression_paragraphs(verdict: Verdict, *, with_rule: bool) -> list[tuple[str, str]]:
+def place_paragraphs(verdict: Verdict) -> list[tuple[str, str]]:
+    """Return the (paragraph, color) pairs above the list of all checks, which say where the reader is."""
+    progress = verdict.progress
+    if progress.has_regressed:
+        return _regression_paragraphs(verdict, with_rule=True)
+    return [
+        (f"You are at milestone {progress.reached + 1}: {progress.milestones[progress.reached].rule}", "")
+    ]
+
+
+def _regression_paragraphs(verdict: Verdict, *, with_rule: bool) -> list[tuple[str, str]]:
     """Return (paragraph, color) pairs: the milestone that the reader is at, and the one that fails again."""
     kept, broken = working_milestone(verdict), verdict.progress.milestones[verdict.progress.reached]
     place = [(f"{kept_place(verdict)}: {kept.rule}", "")] if kept else []
@@ -206,7 +216,8 @@ def next_lines(verdict: Verdict, columns: int, rows: int | None = None) -> Itera
     if not verdict.passed:
         solved = last_solved(verdict)
         above = wrap_in_color(f"ok  {solved.rule}", "green", columns) if solved else []
-        yield from (*above, *skipped_lines(verdict, columns, rows and rows - len(above) - len(task)))
+        rows_left = None if rows is None else rows - len(above) - len(task)
+        yield from (*above, *skipped_lines(verdict, columns, rows_left))
     yield from task
     if verdict.passed and result is not None and result.measurement is not None:
         yield from bar_lines(result.measurement, columns)
@@ -216,12 +227,15 @@ def skipped_lines(verdict: Verdict, columns: int, rows: int | None = None) -> It
     """Yield (line, color) pairs that list the skipped milestones. `kvlab watch` passes the `rows` it has."""
     if not (skipped := skipped_milestones(verdict)):
         return
-    is_cut = rows is not None and len(skipped) > max(rows - 1, SKIPPED_MIN + 1)
-    shown = [*skipped][: max(rows - 2, SKIPPED_MIN)] if rows is not None and is_cut else [*skipped]
+    shown = [*skipped]
+    if rows is not None:
+        room = max(rows - 1, SKIPPED_MIN + 1)  # below the heading
+        if len(shown) > room:
+            shown = shown[: room - 1]  # the last row says how many are left
     yield from wrap_in_color(skipped_heading(verdict), "", columns)
     for number in shown:
         yield from wrap_in_color(skipped[number].rule, "green", columns, f"{number:>2}  ")
-    if is_cut:
+    if len(shown) < len(skipped):
         yield f"    and {len(skipped) - len(shown)} more. Press m to see them.", ""
 
 

@@ -407,7 +407,8 @@ class HintsPage(BookPage):
 
     def show_last(self) -> None:
         self._context.redraw()
-        self.viewport.go_to_block(max(0, self.seen - 1 + bool(self.changes)))
+        first_tip = 1 if self.changes else 0
+        self.viewport.go_to_block(max(0, first_tip + self.seen - 1))
 
     def _give_up(self) -> None:
         if (self._of.key, "build") not in self._mine.noted():

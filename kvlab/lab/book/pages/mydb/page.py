@@ -87,8 +87,11 @@ class MydbPage(ProjectPage):
         page = self._context.page
         if not isinstance(page, HintsPage):
             return
-        about = page.changes.milestone if page.changes else page.milestone and page.milestone.name
-        if about in passed and self._is_covered():
+        if page.changes:
+            is_done = page.changes.milestone in passed
+        else:
+            is_done = page.milestone is not None and page.milestone.name in passed
+        if is_done and self._is_covered():
             self._context.pop()
             self._context.say("")
 

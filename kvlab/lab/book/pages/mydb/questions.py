@@ -73,9 +73,8 @@ class QuestionsPage(BookPage):
 
     def blocks(self) -> Iterator[Block]:
         is_single = self._count == 1
-        yield Heading(
-            f"Your own file: {'a question' if is_single else f'question {self._shown + 1} of {COUNT}'}"
-        )
+        which = "a question" if is_single else f"question {self._shown + 1} of {self._count}"
+        yield Heading(f"Your own file: {which}")
         if self._has_ended and not self._questions:
             yield said(self._found.none_about_milestone)
             yield Button("Back to my code", CallPage(self._context.pop))
