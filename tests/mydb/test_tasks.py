@@ -54,11 +54,11 @@ def test_last_tip_says_where_its_other_functions_come_from():
 
 
 def test_last_tip_shows_a_changed_helper_with_its_own_helpers_and_with_its_callers():
-    tip = mydb(6).milestone_hints("replaces_what_was_read")[-1].text
+    tip = mydb(6).milestone_hints("answers_with_a_clock")[-1].text
     diff, others = tip.split("```python")
-    assert "+        context = joined(context, seen)" in diff
-    assert "del kept[dot]" in diff
-    assert re.findall(r"def (\w+)", others) == ["has_seen", "joined", "ask", "keep"]
+    assert "+            dots.append((node, count))" in diff
+    assert "in clock_b.items()" in diff
+    assert re.findall(r"def (\w+)", others) == ["has_seen", "merged", "put", "ask"]
     assert "EMPTY: tuple" in others
 
 
