@@ -243,6 +243,13 @@ def test_belief_begins_with_the_peer_and_ends_with_the_comparison_that_decides(t
     assert "`if node != self.me and quiet >= DEAD_MS:`. With the change, the condition is true" in end
 
 
+def test_belief_needs_no_message_if_the_asked_server_has_not_noted_the_news(tmp_path):
+    first, end = reason_of(tmp_path, "a_quiet_day", "self.heard[node] = self.uptime()", "pass")
+    assert "n2 runs the changed line" in first
+    assert "`self.heard['n4']`" in first
+    assert end.startswith("In the end, we ask n2 about n4")
+
+
 def test_nested_values_are_told_by_their_items(tmp_path):
     merge = "def later(a, b):\n    return max(a, b)\n\n\nclass Dynamo"
     text = solution_text(5).replace("class Dynamo", merge)

@@ -128,7 +128,7 @@ def test_question_without_a_good_reason_is_asked_only_about_a_given_milestone(mo
 def test_belief_is_asked_by_the_name_of_the_readers_method(tmp_path):
     text = solution_text(7).replace("def alive(", "def is_up(").replace("self.alive(", "self.is_up(")
     played = Runs(mydb(7), text, tmp_path).played(None, NAMED["a_death"])
-    assert played.ending.question == "What does `is_up` on n2 say about n4 now?"
+    assert played.ending.question == "What does your method `is_up` on n2 say about n4 now?"
 
 
 @pytest.mark.long

@@ -251,7 +251,7 @@ class Story:
     def ask_belief(self, node: str, peer: str) -> Ending:
         world = self._run.world
         return Ending(
-            f"What does `{self._alive_method}` on {node} say about {peer} now?",
+            f"What does your method `{self._alive_method}` on {node} say about {peer} now?",
             ("alive", "dead"),
             "alive" if world.run(world.belief(node, peer)) == "alive" else "dead",
             lambda answer: [f"{node} sees {peer} = {answer.replace('dead', 'failed')}"],

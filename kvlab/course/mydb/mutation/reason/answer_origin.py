@@ -265,7 +265,7 @@ def _both_calls(method: str, changed: list[str], usual: list[str]) -> str:
     if not changed and not usual:
         return ""
     ones, others = (
-        [f"{method} {next(iter(told), 'waits for no call')}", *told[1:]] for told in (changed, usual)
+        [f"{method} {next(iter(told), 'waits for no server')}", *told[1:]] for told in (changed, usual)
     )
     shared = len([*takewhile(lambda pair: pair[0] == pair[1], zip(ones, others, strict=False))])
     start, *rests = (_joined(told) for told in (ones[:shared], ones[shared:], others[shared:]))
@@ -355,7 +355,9 @@ def _belief(runs: Comparison, peer: str) -> Iterator[str]:
     if changed is None or usual is None:
         return
     news = _last_news(changed, peer), _last_news(usual, peer)
-    yield _fork_before_changes(runs, news)
+    places = {(one.by.node, one.by.statement.line) for one in news if one and one.by}
+    if runs.first is None or (runs.first.node, runs.first.statement.line) not in places:
+        yield _fork_before_changes(runs, news)  # otherwise, the changed line itself has recorded that news
     lines = Line(runs.changed, _deciding_line(changed)), Line(runs.usual, _deciding_line(usual))
     cited = [run.cite(one) for run, one in lines]
     ends = [_decision(line, call) for line, call in zip(lines, (changed, usual), strict=True)]

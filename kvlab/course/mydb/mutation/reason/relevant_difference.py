@@ -52,12 +52,17 @@ def _first_of(runs: Comparison, candidates: Iterable[Line], line: int) -> Differ
 
 
 def _distance_from_the_peer(line: Line) -> tuple[bool, bool]:
-    """Return a key that is least for a line that uses the peer's name, and then for one that runs on it."""
+    """Return a key that is least for a line that uses the peer's name, best on the server that we ask.
+
+    Of the other lines, it's least for one that runs on the peer.
+    """
     peer, one = line.run.peer, line.execution
     if not peer:
         return False, False
     keys = [key for change in one.changes for key in changed_part(change.old, change.new)[0]]
-    return peer not in [*keys, *operands(one).values()], one.node != peer
+    if peer in [*keys, *operands(one).values()]:
+        return False, one.node != line.run.record.steps[-1].node
+    return True, one.node != peer
 
 
 def _slice(answers: Iterable[Line], *, is_wide: bool) -> Iterator[Line]:
