@@ -59,7 +59,7 @@ def test_last_tip_shows_a_changed_helper_with_its_own_helpers_and_with_its_calle
     assert "+            dots.append((node, count))" in diff
     assert "in clock_b.items()" in diff
     assert re.findall(r"def (\w+)", others) == ["has_seen", "merged", "put", "ask"]
-    assert "EMPTY: tuple" in others
+    assert "NOTHING: tuple" in others
 
 
 def test_last_tip_leaves_out_what_an_earlier_chapters_helper_calls():
