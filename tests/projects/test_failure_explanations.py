@@ -123,6 +123,17 @@ def test_endless_loop_in_a_marked_method_is_explained(chapter, head, tmp_path):
     assert (failure.code, failure.counterexample.no_steps) == ("while self.me: pass", None)
 
 
+@pytest.mark.long
+def test_replay_doesnt_wait_for_the_guard_if_each_server_is_stuck_in_the_background(tmp_path, monkeypatch):
+    ended_by_the_guard = Mock(wraps=Endless)
+    monkeypatch.setattr("kvlab.explain.recording.hooks.Endless", ended_by_the_guard)
+    sleep = "await self.sleep(ROUND_MS)\n            if self.alive(peer):"
+    file = edited(8, {sleep: "if self.hints:"}, tmp_path)
+    failure = PartRunner(mydb(8), file, seed=1).explained(mydb(8).check_parts()[0]).failure
+    assert failure.code == "for peer in cycle(self.peers):"
+    ended_by_the_guard.assert_not_called()
+
+
 def test_replay_of_an_empty_endless_loop_doesnt_wait_for_the_guard(tmp_path, monkeypatch):
     ended_by_the_guard = Mock(wraps=Endless)
     monkeypatch.setattr("kvlab.explain.recording.hooks.Endless", ended_by_the_guard)

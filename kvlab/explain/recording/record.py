@@ -278,7 +278,7 @@ class Record:
         if len(lines) >= DEPTH_MAX or (_is_inside_one_line(frame, lines) and self.endless is None):
             self.log.skip(frame)
             return None
-        if self._summary is not None or self._is_routine(step):
+        if self._summary is not None or (self._is_routine(step) and not self._may_be_stuck(frame, step)):
             frame.f_trace_lines = False
             self.log.skip(frame)
             return self._watch_for_errors
@@ -383,10 +383,15 @@ class Record:
         except Exception as error:
             self.give_up(NoSteps.after(error))
 
+    def _may_be_stuck(self, frame: FrameType, step: NodeStep) -> bool:
+        """Return whether this is the function in which the earlier run got stuck, from that moment on."""
+        loop = self.endless
+        return loop is not None and step.ms >= loop.at_ms and frame.f_code.co_firstlineno in loop.function
+
     def _end_an_endless_loop(self, frame: FrameType, step: NodeStep) -> None:
         """Each node may get into the same loop, before the first one's error ends the run."""
         assert self.endless is not None
-        if step.ms >= self.endless.at_ms and frame.f_code.co_firstlineno in self.endless.function:
+        if self._may_be_stuck(frame, step):
             self._endless_lines[step] += 1
         if self._endless_lines[step] > ENDLESS_LINES:
             raise Endless(self.file, self.endless.line)
