@@ -242,6 +242,21 @@ def test_verdict_names_the_milestone_the_value_and_the_line(name, tmp_path):
     assert (found.scenario, result.failure.scenario) == ("", ""), "a replay would fill the memory"
 
 
+@pytest.mark.long
+@pytest.mark.usefixtures("small_budget")
+def test_loop_that_fills_the_disk_ends_long_before_its_steps_run_out(tmp_path):
+    loop = "for slot in range(100_000): self.disk['log', slot] = 0\n        self.disk[key] = "
+    said = first_failure(2, edited(2, {"self.disk[key] = ": loop}, tmp_path)).failure.got
+    assert re.fullmatch(r"`self.disk` has grown from 10 to 2\d,\d+ entries.", said)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(("error", "said"), [("MemoryError", "`text` has grown"), ("KeyError", "KeyError")])
+def test_only_a_full_memory_is_blamed_on_a_value_that_was_built_at_once(error, said, tmp_path):
+    lines = f"text = key * 2_000_000\n        raise {error}\n        self.disk[key] = "
+    assert first_failure(2, edited(2, {"self.disk[key] = ": lines}, tmp_path)).failure.got.startswith(said)
+
+
 WALK = """
     def walk(self, key):
         found = []

@@ -180,6 +180,10 @@ class GrowthMeter:
         size = self._runaway_bytes // CONTAINED_SHARE
         return self._cause_among(lambda history: history.keeps_doubling and history.largest_bytes >= size)
 
+    def huge(self) -> Growth | None:
+        """Return a value that is large enough to be the reason why the memory is full."""
+        return self._cause_among(lambda history: history.largest_bytes >= BLAMED_WORK_BYTES)
+
     def repeating(self) -> Growth | None:
         """Return a sequence that keeps getting the same items, even if it's within its allowance."""
         return self._cause_among(lambda history: history.keeps_doubling and bool(history.repeated))
@@ -224,7 +228,9 @@ class GrowthMeter:
             self._count_scanned(length)
         size = length * unit.bytes_each
         allowance = ALLOWANCE_BYTES + BYTES_PER_WAIT * waits + BYTES_PER_WRITTEN_BYTE * self._written_bytes
-        if size > allowance and history.doublings >= DOUBLINGS:
+        # kvlab saves each row by itself, so rows are work even if one loop has made them all.
+        doublings = history.doublings + (history.doublings_at_once if unit is Unit.ROWS else 0)
+        if size > allowance and doublings >= DOUBLINGS:
             history.has_run_away = True
             if size > self._runaway_bytes:
                 self._runaway_bytes = size

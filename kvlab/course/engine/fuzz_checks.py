@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from kvlab import stages
 from kvlab.config import ClusterConfig
-from kvlab.course.engine.harness import CheckFailed, CheckRun, crashed, is_a_flood
+from kvlab.course.engine.harness import CheckFailed, CheckRun, crashed, is_a_flood, is_out_of_memory
 from kvlab.course.engine.requirements import CheckSpec
 from kvlab.course.engine.step_budget import METER, RanAway
 from kvlab.course.verdict import CheckOutcome
@@ -58,7 +58,7 @@ def fuzz(
     with closing(search(config, seeds, sizes=(), graded=True, assume_seconds=assume_seconds)) as runs:
         for run in runs:
             if run.failed:
-                METER.blame_a_runaway()
+                METER.blame_a_runaway(is_memory_full=is_out_of_memory(run.violation))
             if isinstance(METER.error, RanAway):  # to confirm that would take as long again
                 raise _failure_of(run) if run.failed else crashed(METER.error, "a random run", ())
             if run.failed and is_a_flood(run.violation):

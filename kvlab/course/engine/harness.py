@@ -87,6 +87,11 @@ class CheckFailed(Exception):
         """Returns the same failure in a small run. That takes seconds."""
 
 
+def is_out_of_memory(violation: v.Violation) -> bool:
+    """Return whether a server has crashed because its process had no memory left."""
+    return isinstance(violation, v.Crash) and violation.error.startswith("MemoryError")
+
+
 def is_a_flood(violation: v.Violation) -> bool:
     """Return whether a node was stopped for too many messages or tasks.
 

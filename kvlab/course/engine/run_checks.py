@@ -22,7 +22,7 @@ from kvlab.config_check import checked
 from kvlab.course.digests import digest
 from kvlab.course.engine.check_parts import Part, result_of_check
 from kvlab.course.engine.failure_report import cluster_line, merge_waits, refresh_line_numbers, report_failure
-from kvlab.course.engine.harness import CheckFailed, CheckRun
+from kvlab.course.engine.harness import CheckFailed, CheckRun, is_out_of_memory
 from kvlab.course.engine.requirements import CheckSpec
 from kvlab.course.engine.step_budget import METER, RanAway, run_counted
 from kvlab.course.engine.suite import CheckSuite
@@ -169,9 +169,9 @@ class PartRunner:
         except CheckFailed as failed:
             failure = failed
             if failure.outcome in (CheckOutcome.FAILED, CheckOutcome.RAISED):
-                METER.blame_a_runaway()
+                METER.blame_a_runaway(is_memory_full=is_out_of_memory(failure.violation))
         except MemoryError:
-            METER.blame_a_runaway()
+            METER.blame_a_runaway(is_memory_full=True)
             if METER.error is None:
                 raise
         except Exception as error:

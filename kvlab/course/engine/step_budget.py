@@ -132,12 +132,14 @@ class Meter:
         """Return a meter for the values of one cluster. If they run away, it ends the check."""
         return GrowthMeter(lambda: self._waits, self._end_for_growth)
 
-    def blame_a_runaway(self) -> None:
+    def blame_a_runaway(self, *, is_memory_full: bool = False) -> None:
         """Call this when the check fails. If a value is running away, that becomes its `error`.
 
         It's the likely cause, and a replay that explains the failure would take very long.
         """
-        if self.error is None and (growth := self.growth.runaway()):
+        if self.error is not None:
+            return
+        if growth := self.growth.runaway() or (self.growth.huge() if is_memory_full else None):
             self._end_for_growth(growth)
 
     def _end_for_growth(self, growth: Growth) -> None:
