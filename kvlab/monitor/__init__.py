@@ -1,12 +1,24 @@
 """Check each read while a cluster runs, with the checkers of `check/`. The lab and the site's Run use it.
 
-    session.py       runs the commands, and reports each right read and each anomaly as an event
+Collect the evidence:
+
+    session.py       runs the commands, follows the events, and has each read checked
+    evidence.py      all that we know about the cluster
     key_history.py   the recent writes of one key, and its servers
-    anomalies.py     which acknowledged write a read has missed
-    read_order.py    whether a read goes back in time
-    overwrites.py    which write a client has replaced without having seen it
     fault_log.py     the faults so far
-    causes.py        which of them can have caused an anomaly
+    wiped_disks.py   the keys for which a design's disk had something
+
+Check a read:
+
+    read_check.py    whether its answer is right
+    anomalies.py     which acknowledged write it has missed
+    read_order.py    whether it goes back in time
+    overwrites.py    which write a client has replaced without having seen it
+
+Report an anomaly:
+
+    report.py        makes its event
+    causes.py        which faults can have caused it
     contract.py      whether the store had promised better
     sentences.py     all that in words
 

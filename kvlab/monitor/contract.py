@@ -70,7 +70,7 @@ class Ruling(NamedTuple):
     detail: str = ""
 
 
-def verdict_of(contract: Contract, situation: Situation) -> Ruling:
+def ruling_of(contract: Contract, situation: Situation) -> Ruling:
     """Return the promise that is broken, or else the most telling reason why none is."""
     promises = [_of_a_stage(one) for one in contract.promises]
     promises = [one for one in promises if one.guarantee in situation.breaks and one.under is not None]

@@ -11,6 +11,7 @@ from kvlab.errors import Outcome
 from kvlab.messages import NodeId, OpId
 from kvlab.monitor.contract import Ruling
 from kvlab.monitor.fault_log import DATA_LOSS
+from kvlab.monitor.overwrites import Overwrites
 from kvlab.monitor.read_order import ReadOrder
 from kvlab.script.client import Begun
 from kvlab.trace.events import Hinted, Stored
@@ -23,6 +24,13 @@ class AcknowledgedWrite(NamedTuple):
     operation: Operation
     op: OpId
     w: int | None  # None: that of the cluster
+
+
+class BrokenPromise(NamedTuple):
+    write: Operation
+    """The write that a read has missed."""
+    breaks: tuple[str, ...]
+    ruling: Ruling
 
 
 @dataclass
@@ -51,13 +59,15 @@ class KeyHistory:
         self.running: list[Begun] = []
         """The writes that have no answer yet."""
         self.reads = ReadOrder()
+        self.overwrites: Overwrites | None = None
+        """None until a customer uses the key, and in a store that deals with concurrent writes itself."""
         self.servers: set[NodeId] = set()
         """Those that have taken part in a request."""
         self.keepers: set[NodeId] = set()
         """Those that have, or may have, saved something about the key."""
         self.lost_disks: list[LostDisk] = []
-        self.broken: tuple[Operation, tuple[str, ...], Ruling] | None = None
-        """The last write whose miss has broken a promise, the guarantees against that, and the verdict."""
+        self.broken: BrokenPromise | None = None
+        """The last one."""
         self._has_overlap = False  # the last acknowledged write was concurrent with the one before
         self._current: set[bytes] = set()  # the acknowledged values that no acknowledged write has replaced
 

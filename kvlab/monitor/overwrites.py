@@ -32,9 +32,8 @@ class Overwrites:
     """The writes of one key that customers have made. A load's clients never read before they write."""
 
     def __init__(self) -> None:
-        self._unseen: dict[
-            str, tuple[Operation, OpId]
-        ] = {}  # each client's last write, until one builds on it
+        self._unseen: dict[str, tuple[Operation, OpId]] = {}
+        """Each client's last write, until another write builds on it."""
         self._read: dict[str, tuple[bytes, ...]] = {}  # what each client has read last
         self._reported: set[str] = set()
 

@@ -605,7 +605,7 @@ def test_chapter_8_may_only_miss_a_write_because_of_a_fault(tmp_path):
 
 def test_a_write_that_all_replicas_ignore_is_lost_at_once_also_on_real_nodes(monkeypatch):
     with Reader(5) as reader:
-        monkeypatch.setattr(reader.run.session, "_is_real", True)  # their events may be late
+        monkeypatch.setattr(reader.run.session.evidence, "is_real", True)  # their events may be late
         for line in (f"put cart:42 milk via {FIRST}", f"skew {SECOND} -60m", f"{BREAD} w=3", READ):
             reader.do(line)
         assert (reader.model.tally.old, reader.model.tally.lost) == (0, 1)
