@@ -163,7 +163,7 @@ class ScreenState:
         is_yours = (
             self.runner.own_line > self._lines_before or self.runner.own_line == self.runner.lines_begun > 0
         )
-        return tally if is_yours or tally.old or tally.lost or self.has_panels else None
+        return tally if is_yours or tally.old or tally.lost or tally.wrong or self.has_panels else None
 
     def view(self, *, captioned: bool = False) -> View:
         """Return what the screen shows now. Only the whole screen needs the caption."""

@@ -153,7 +153,7 @@ class CauseFinder(NamedTuple):
 
     def _has_later_timestamp(self) -> bool:
         """Return whether we have seen both timestamps, and the missed write's is the later one."""
-        traced = self._traced(self.missed)
+        traced = self.traced(self.missed)
         events = () if traced is None else traced.events
         own = [one.copy for one in events if isinstance(one, Stored | Removed) and one.key == self.read.key]
         own_ms = [
@@ -166,16 +166,16 @@ class CauseFinder(NamedTuple):
         ]
         return max((one.timestamp_ms for one in found if isinstance(one, Version)), default=inf) < min(own_ms)
 
-    def _traced(self, write: Operation) -> TracedOperation | None:
+    def traced(self, write: Operation) -> TracedOperation | None:
         return self.model.operations.get(self.history.details_of(write).op)
 
     def _stored_on(self, write: Operation) -> set[NodeId]:
-        traced = self._traced(write)
+        traced = self.traced(write)
         return set() if traced is None else set(traced.stored_on())
 
     def was_never_stored(self) -> bool:
         """Return whether no server has put the missed value into its store, as far as events tell."""
-        value, key, traced = self.missed.value, self.read.key, self._traced(self.missed)
+        value, key, traced = self.missed.value, self.read.key, self.traced(self.missed)
         if value is None or traced is None or traced.cut or traced.stored_on():
             return False
         return all(

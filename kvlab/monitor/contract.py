@@ -22,8 +22,6 @@ RECOVERY_MS = 30_000
 TEMPORARY = ("ongoing", "recovery")
 """The excuses that end when the servers have recovered."""
 BY_FAULTS = ("fault", *TEMPORARY)
-NEVER_STORED = "never stored"
-"""The detail of "recovery" if no server has stored the write, so none can catch up from another one."""
 
 
 class Contract(msgspec.Struct, frozen=True):
@@ -33,6 +31,8 @@ class Contract(msgspec.Struct, frozen=True):
     """Whether read-your-writes is only about a client's own writes. A quorum knows no sessions."""
     keys_max: int | None = None
     """With more keys, the store may evict some."""
+    may_merge: bool = False
+    """Whether the store may answer with a value of its own, such as a merged cart or the sum of a counter."""
 
     def makes(self, guarantee: str, config: ClusterConfig) -> bool:
         """Return whether a cluster with these settings has this guarantee, at least without faults."""
@@ -47,7 +47,10 @@ def declared_contract(config: ClusterConfig) -> Contract:
     """Return what the cluster's stage or design declares."""
     stage = stages.find(config.stage)
     rounds_ms = 3 * config.fail_ms + (10 * config.antientropy_ms if stage.trees else 0)
-    return Contract(stage.promises, max(RECOVERY_MS, rounds_ms), has_sessions=stage.calls)
+    may_merge = stage.calls and all(promise.guarantee != LINEAR for promise in stage.promises)
+    return Contract(
+        stage.promises, max(RECOVERY_MS, rounds_ms), has_sessions=stage.calls, may_merge=may_merge
+    )
 
 
 class Situation(msgspec.Struct, frozen=True, kw_only=True):

@@ -33,7 +33,7 @@ class Evidence:
         self.has_gaps = False
         """Whether any key may have changed unnoticed."""
         self.had_data = False
-        """Whether a node had keys from an earlier run."""
+        """Whether the cluster has data from an earlier run."""
 
     @cached_property
     def contract(self) -> Contract:

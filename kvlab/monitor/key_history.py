@@ -17,7 +17,7 @@ from kvlab.script.client import Begun
 from kvlab.trace.events import Hinted, Stored
 
 WRITES_MAX = 32
-"""Acknowledged writes to keep, and as many unknown ones."""
+"""Acknowledged writes to keep, and as many unknown and failed ones."""
 
 
 class AcknowledgedWrite(NamedTuple):
@@ -50,10 +50,13 @@ class KeyHistory:
     def __init__(self) -> None:
         self.acknowledged: list[AcknowledgedWrite] = []
         self.unknown: list[Operation] = []
+        self.failed: list[Operation] = []
         self.forgotten_ms = -inf
         """When the last write ended that we have forgotten."""
         self.has_gaps = False
         """Whether a write is missing here that could explain any answer."""
+        self.has_other_values = False
+        """Whether a command has damaged a copy, or we have forgotten a failed write."""
         self.has_expiry = False
         """Whether a write has had a time to live."""
         self.running: list[Begun] = []
@@ -72,13 +75,16 @@ class KeyHistory:
         self._current: set[bytes] = set()  # the acknowledged values that no acknowledged write has replaced
 
     def add(self, write: Operation, op: OpId, w: int | None) -> None:
-        """Note a write that has ended."""
+        """Note a write that has ended. A compare-and-set that has found another value counts as failed."""
         self.has_expiry |= write.mortal
-        if write.outcome is Outcome.OK:
+        if not write.perhaps_done:
+            self.has_other_values |= len(self.failed) == WRITES_MAX
+            self.failed = [*self.failed, write][-WRITES_MAX:]
+        elif write.outcome is Outcome.OK:
             self._add_acknowledged(AcknowledgedWrite(write, op, w))
-        elif write.outcome is Outcome.UNKNOWN and len(self.unknown) < WRITES_MAX:
+        elif len(self.unknown) < WRITES_MAX:
             self.unknown.append(write)
-        elif write.outcome is Outcome.UNKNOWN:
+        else:
             self.has_gaps = True
 
     def _add_acknowledged(self, write: AcknowledgedWrite) -> None:

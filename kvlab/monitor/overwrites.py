@@ -15,12 +15,14 @@ from kvlab.errors import Outcome
 from kvlab.facts.stale_replicas import copies_of
 from kvlab.messages import NodeId, OpId
 from kvlab.trace.cluster_state import Model
+from kvlab.trace.events import Removed
+from kvlab.trace.operation import TracedOperation
 
 DEFAULT_CLIENT = "ann"
 """The client of a line without `as`."""
 
-Fate: TypeAlias = Literal["beaten", "out of reach", "unclear"]
-"""Why a read has found an earlier write: the servers prefer that, or it couldn't reach the later one."""
+Fate: TypeAlias = Literal["beaten", "newest", "unclear"]
+"""What has become of a write that a read lacks: the servers prefer the answer, or they prefer this write."""
 
 
 class Overwrite(NamedTuple):
@@ -28,11 +30,16 @@ class Overwrite(NamedTuple):
     by: Operation
 
 
+class _Write(NamedTuple):
+    operation: Operation
+    op: OpId
+
+
 class Overwrites:
     """The writes of one key that customers have made. A load's clients never read before they write."""
 
     def __init__(self) -> None:
-        self._unseen: dict[str, tuple[Operation, OpId]] = {}
+        self._unseen: dict[str, _Write] = {}
         """Each client's last write, until another write builds on it."""
         self._read: dict[str, tuple[bytes, ...]] = {}  # what each client has read last
         self._reported: set[str] = set()
@@ -46,22 +53,23 @@ class Overwrites:
             return
         seen = (*self._read.get(client, ()), *operation.expected)
         self._unseen = {
-            name: (write, its_op)
+            name: _Write(write, its_op)
             for name, (write, its_op) in self._unseen.items()
             if name not in (client, *self._reported) and write.value not in seen and _drops(operation, write)
         }
-        self._unseen[client], self._reported = (operation, op), set()
+        self._unseen[client], self._reported = _Write(operation, op), set()
 
     def found_by(self, read: Operation, model: Model) -> Overwrite | None:
         """Return the write that this read would have found, if another one hadn't taken its place."""
-        winners = [write for write, _ in self._unseen.values() if (write.value,) == read.found]
+        winners = [one for one in self._unseen.values() if _left_by(one.operation) == read.found]
         if not winners:
             return None
-        for name, (write, op) in reversed(self._unseen.items()):
-            is_a_loser = write.before(read) and not write.mortal and _drops(winners[0], write)
-            if is_a_loser and _has_given_way(write, op, winners[0], read, model):
+        for name, loser in reversed(self._unseen.items()):
+            write, by = loser.operation, winners[0].operation
+            is_a_loser = write.before(read) and not write.mortal and _drops(by, write)
+            if is_a_loser and _has_given_way(loser, winners[0], read, model):
                 self._reported.add(name)
-                return Overwrite(write, winners[0])
+                return Overwrite(write, by)
         return None
 
 
@@ -82,15 +90,17 @@ def last_acknowledged(writes: Sequence[Operation], read: Operation) -> Operation
 def fate_of(write: Operation, op: OpId, read: Operation, model: Model) -> Fate:
     """Return why the read has found an earlier write than this one. No disk may have been lost since."""
     copies, traced = copies_of(model, read.key), model.operations.get(op)
-    values = () if write.value is None else (write.value,)
+    values = _left_by(write)
     holders = {copy.node for copy in copies.stored if copy.values == values and not copy.nothing}
     reachable = {node for node in model.side_of(NodeId(read.via)) if model.nodes[node].state == "up"}
     stored_on = [] if traced is None else traced.stored_on()
     has_given_way = any(
         copy.node in stored_on and copy.values == read.found and not copy.nothing for copy in copies.stored
     )
+    if copies.version is not None and copies.values == values:
+        return "newest"
     if holders and holders.isdisjoint(reachable):
-        return "beaten" if has_given_way else "out of reach"
+        return "beaten" if has_given_way else "unclear"
     if not all(copy.known for copy in copies.stored):
         return "unclear"
     if copies.version is None:  # only the store knows which of two copies it prefers
@@ -99,21 +109,34 @@ def fate_of(write: Operation, op: OpId, read: Operation, model: Model) -> Fate:
     return "beaten" if copies.values == read.found and not may_have_died else "unclear"
 
 
+def _left_by(write: Operation) -> tuple[bytes, ...]:
+    return () if write.value is None else (write.value,)
+
+
 def _drops(write: Operation, earlier: Operation) -> bool:
-    """Return whether a write leaves out an item of an earlier cart. A delete does that on purpose."""
+    """Return whether a write leaves out an item of an earlier cart. A delete leaves out all."""
     if write.value is None or earlier.value is None:
-        return False
+        return earlier.value is not None
     return not set(re.split(b"[, ]", earlier.value)) <= set(re.split(b"[, ]", write.value))
 
 
-def _has_given_way(write: Operation, op: OpId, winner: Operation, read: Operation, model: Model) -> bool:
+def _has_given_way(loser: _Write, winner: _Write, read: Operation, model: Model) -> bool:
     """Return whether the servers have chosen the read's value over this write. In a cut, they haven't yet."""
-    copies, traced = copies_of(model, read.key), model.operations.get(op)
-    holders = {copy.node for copy in copies.stored if write.value in copy.values}
-    if holders and winner.outcome is not Outcome.OK:  # the next read may find either
+    copies, traced = copies_of(model, read.key), model.operations.get(loser.op)
+    holders = {copy.node for copy in copies.stored if loser.operation.value in copy.values}
+    if holders and winner.operation.outcome is not Outcome.OK:  # the next read may find either
         return False
-    winners = {copy.node for copy in copies.stored if copy.values == read.found}
+    deleted_on = _removed_on(model.operations.get(winner.op))  # a lost disk leaves nothing, too
+    winners = {
+        copy.node
+        for copy in copies.stored
+        if copy.values == read.found and (not copy.nothing or copy.node in deleted_on)
+    }
     if traced is not None and not winners.isdisjoint(traced.stored_on()):
         return True
     is_newest = copies.version is not None and copies.values == read.found
     return is_newest and bool(holders) and holders.issubset(model.side_of(NodeId(read.via)))
+
+
+def _removed_on(write: TracedOperation | None) -> set[NodeId]:
+    return set() if write is None else {event.node for event in write.events if isinstance(event, Removed)}

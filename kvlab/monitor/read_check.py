@@ -13,7 +13,6 @@ from kvlab.facts.stale_replicas import copies_of
 from kvlab.monitor.anomalies import Anomaly, anomaly_of, may_be_revived
 from kvlab.monitor.evidence import Evidence
 from kvlab.monitor.overwrites import Fate, fate_of, last_acknowledged, writes_after
-from kvlab.monitor.read_order import client_of
 from kvlab.promises import BACK, LINEAR, LOST, OWN, SIBLINGS
 from kvlab.trace.events import AnomalyKind
 
@@ -24,7 +23,15 @@ class Finding(NamedTuple):
     anomaly: Anomaly
     breaks: tuple[str, ...]
     kind: AnomalyKind = "missed"
-    by: str = ""
+    by: Operation | None = None
+    """The write that has overwritten the anomaly's write."""
+
+
+class WrongValue(NamedTuple):
+    """A value that can't be in the store."""
+
+    value: bytes
+    failed_write: Operation | None
 
 
 class ReadCheck:
@@ -37,7 +44,7 @@ class ReadCheck:
         self._running, self._world = running, evidence.world
         self._is_current = self.history.is_current(read.found)
 
-    def run(self) -> Finding | Literal["right", "unchecked"]:
+    def run(self) -> Finding | WrongValue | Literal["right", "unchecked"]:
         """Judge the answer, and note in the key's history what it proves."""
         history, read = self.history, self.read
         if self._may_lack_writes():
@@ -47,7 +54,7 @@ class ReadCheck:
         ended = history.writes() if self._world.stage.contexts else history.writes_since(read.found)
         self.writes = [*ended, *self._running]
         if not self._has_sources():
-            return "unchecked"
+            return self._wrong_value() or "unchecked"
         finding = self._by_the_history()
         is_in_doubt = self._may_be_right(finding) if finding else self._may_be_wrong()
         if self._world.stage.contexts and self._world.config.resolve == "siblings":
@@ -72,6 +79,16 @@ class ReadCheck:
         living = [write for write in self.writes if write.expires_ms > read.start_ms]
         counts = Counter(read.found).items()
         return all(len(sources_of(value, read, living)) >= count for value, count in counts)
+
+    def _wrong_value(self) -> WrongValue | None:
+        """Return a value without a write, if we know all writes, and the store may not merge values."""
+        evidence, history, read = self.evidence, self.history, self.read
+        if history.has_other_values or evidence.contract.may_merge or not evidence.has_all_writes(read.key):
+            return None
+        value = next((one for one in read.found if not sources_of(one, read, self.writes)), None)
+        if value is None:
+            return None
+        return WrongValue(value, next((one for one in reversed(history.failed) if one.value == value), None))
 
     # -- what the clients have seen ----------------------------------------------------------------
 
@@ -139,8 +156,10 @@ class ReadCheck:
             return Finding(Anomaly(found[-1]), (LINEAR,), "went back")
         if finding := self._overwrite():
             return finding
+        if write and fate == "newest":
+            return Finding(Anomaly(write), self._guarantees_against(Anomaly(write)))
         may_go_back = must_go_forward and any(reads.may_have_been_found(one, read) for one in later)
-        return "unchecked" if fate == "unclear" or may_go_back else "right"
+        return "unchecked" if write or may_go_back else "right"
 
     def _later_writes(self) -> list[Operation]:
         """Return the writes that began after the answer's write had ended without an ok.
@@ -167,4 +186,4 @@ class ReadCheck:
         found = overwrites and overwrites.found_by(self.read, self.evidence.model)
         if not found or self.evidence.is_linearizable:
             return None
-        return Finding(Anomaly(found.lost), (SIBLINGS,), "overwritten", client_of(found.by))
+        return Finding(Anomaly(found.lost), (SIBLINGS,), "overwritten", found.by)

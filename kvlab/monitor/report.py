@@ -4,17 +4,17 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from kvlab.check.history import known_to
+from kvlab.check.history import Operation, known_to
 from kvlab.facts.operation_requests import requests_of
 from kvlab.facts.stale_replicas import copies_of, values_on
 from kvlab.messages import NodeId, OpId
 from kvlab.monitor.anomalies import missed_write
 from kvlab.monitor.causes import CauseFinder
-from kvlab.monitor.contract import BY_FAULTS, NEVER_STORED, TEMPORARY, Ruling, Situation, ruling_of
+from kvlab.monitor.contract import BY_FAULTS, TEMPORARY, Ruling, Situation, ruling_of
 from kvlab.monitor.evidence import Evidence
 from kvlab.monitor.fault_log import DATA_LOSS
 from kvlab.monitor.key_history import AcknowledgedWrite, BrokenPromise
-from kvlab.monitor.read_check import Finding, ReadCheck
+from kvlab.monitor.read_check import Finding, ReadCheck, WrongValue
 from kvlab.monitor.read_order import client_of
 from kvlab.promises import LOST, Fault
 from kvlab.trace.events import PREVIEW, AnomalyFound
@@ -37,6 +37,7 @@ class Reporter:
             ruling = self._ruling_on_overwrite(finding, situation)
         else:
             ruling = self._ruling_on_miss(situation, finder)
+        is_missed = finding.kind == "missed" and revived is None and not situation.is_lost
         return AnomalyFound(
             self._world.at_ms(),
             NodeId(read.via),
@@ -49,7 +50,25 @@ class Reporter:
             excuse=ruling.excuse,
             detail=ruling.detail,
             kind=finding.kind,
-            by=finding.by,
+            by=client_of(finding.by) if finding.by else "",
+            by_delete=finding.by is not None and finding.by.value is None,
+            never_stored=is_missed and finder.was_never_stored() and self._is_reported(finder),
+        )
+
+    def event_for_value(self, wrong: WrongValue, read: Operation, op: OpId) -> AnomalyFound:
+        """Return the event for the read `op`. No fault and no setting excuses such a value."""
+        return AnomalyFound(
+            self._world.at_ms(),
+            NodeId(read.via),
+            op,
+            read.key,
+            value=wrong.value[:PREVIEW],
+            writer=client_of(wrong.failed_write) if wrong.failed_write else "",
+            revived=None,
+            is_lost=False,
+            excuse="",
+            detail="",
+            kind="had failed" if wrong.failed_write else "never written",
         )
 
     def _situation(self, finding: Finding, finder: CauseFinder, r: int | None) -> Situation:
@@ -80,7 +99,7 @@ class Reporter:
         if any(missed.value in values_on(model, node, read.key) for node in model.nodes):
             return False  # the usual case, and the quickest to tell
         copies = copies_of(model, read.key).stored
-        if not (self._is_reported(write, finder) and all(copy.known for copy in copies)):
+        if not (self._is_reported(finder) and all(copy.known for copy in copies)):
             return False
         if self._may_still_arrive(write, is_settled=is_settled):
             return False
@@ -90,10 +109,10 @@ class Reporter:
         everywhere = replace(read, found=tuple({value for copy in copies for value in copy.values}))
         return missed_write(everywhere, known_to(read, finder.writes)) is missed
 
-    def _is_reported(self, write: AcknowledgedWrite, finder: CauseFinder) -> bool:
-        """Return whether the nodes have reported what they did with the write."""
-        traced = self._model.operations.get(write.op)
-        may_lack_events = self._evidence.may_lack_events(write.operation, finder.read)
+    def _is_reported(self, finder: CauseFinder) -> bool:
+        """Return whether the nodes have reported what they did with the missed write."""
+        traced = finder.traced(finder.missed)
+        may_lack_events = self._evidence.may_lack_events(finder.missed, finder.read)
         return not may_lack_events or (traced is not None and _was_ignored(traced))
 
     def _may_still_arrive(self, write: AcknowledgedWrite, *, is_settled: bool) -> bool:
@@ -133,9 +152,6 @@ class Reporter:
             return Ruling("fault", DATA_LOSS)  # it took more than one dead server
         if ruling.excuse in TEMPORARY and situation.is_lost and (erased := finder.lost_memories()):
             return self._ruling(replace(situation, faults=(*situation.faults, *erased)))
-        if ruling.excuse == "recovery" and not situation.is_lost and finder.was_never_stored():
-            may_lack_events = self._evidence.may_lack_events(missed, finder.read)
-            return ruling if may_lack_events else Ruling("recovery", NEVER_STORED)
         return ruling
 
     def _ruling(self, situation: Situation) -> Ruling:

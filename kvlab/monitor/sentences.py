@@ -6,10 +6,10 @@ from collections.abc import Callable
 
 from kvlab import stages
 from kvlab.config import ClusterConfig
-from kvlab.monitor.contract import NEVER_STORED, TEMPORARY
+from kvlab.monitor.contract import TEMPORARY
 from kvlab.monitor.fault_log import DATA_LOSS
 from kvlab.promises import Fault
-from kvlab.trace.events import AnomalyFound
+from kvlab.trace.events import WRONG_VALUES, AnomalyFound
 from kvlab.trace.tally import Tally
 
 UNCHECKED = "not checked"
@@ -39,8 +39,12 @@ DURING: dict[str, str] = AFTER | {
 
 def mark_of(anomaly: AnomalyFound) -> str:
     """Return the words that stand in place of "read" on a customer's card."""
+    if anomaly.kind in WRONG_VALUES:
+        return "wrong value"
     if anomaly.kind != "missed":
         return anomaly.kind
+    if anomaly.never_stored and not anomaly.excuse:
+        return "not stored"
     return "lost write" if anomaly.is_lost else "old value"
 
 
@@ -51,7 +55,9 @@ def is_wrong(anomaly: AnomalyFound) -> bool:
 
 def is_undecided(anomaly: AnomalyFound) -> bool:
     """Return whether the store still has time to recover, although no server has the write."""
-    return anomaly.excuse in TEMPORARY and (anomaly.is_lost or anomaly.detail == NEVER_STORED)
+    if anomaly.never_stored:
+        return anomaly.excuse == "recovery"
+    return anomaly.is_lost and anomaly.excuse in TEMPORARY
 
 
 def sign_of(anomaly: AnomalyFound) -> str:
@@ -60,17 +66,25 @@ def sign_of(anomaly: AnomalyFound) -> str:
 
 def what_is_wrong(anomaly: AnomalyFound, name: Callable[[str], str], show: Callable[[bytes], str]) -> str:
     """Name the write that the answer disagrees with. This follows a sentence with the answer."""
-    write = f"{name(anomaly.writer)}'s {'delete' if anomaly.value is None else show(anomaly.value)}"
+    value = "delete" if anomaly.value is None else show(anomaly.value)
+    write = f"{name(anomaly.writer)}'s {value}"
+    if anomaly.kind == "never written":
+        return f"No client has written {value} to this key."
+    if anomaly.kind == "had failed":
+        return f"But {write} had failed, so no read may find it."
     if anomaly.kind == "overwritten" and anomaly.revived is not None:
         return f"{write} got an ok, but lost to an earlier write."
     if anomaly.kind == "overwritten":
-        return f"{write} got an ok, but {name(anomaly.by)} overwrote it without seeing it."
+        verb = "deleted" if anomaly.by_delete else "overwrote"
+        return f"{write} got an ok, but {name(anomaly.by)} {verb} it without seeing it."
     if anomaly.kind == "went back":
         return f"That goes back in time: another read had found {write}."
     if anomaly.revived is not None:
         return f"But {write} had replaced {show(anomaly.revived)}."
     if anomaly.is_lost:
         return f"{write} got an ok, but is lost: no server stores it."
+    if anomaly.never_stored and not anomaly.excuse:
+        return f"{write} got an ok, but no server has it in its store."
     return f"That misses {write}, which got an ok."
 
 
@@ -85,7 +99,7 @@ def verdict(anomaly: AnomalyFound, config: ClusterConfig) -> str:
             return f"A promise would need {detail}."
         case "fault":
             return f"{store} makes no promise {AFTER.get(detail, 'here')}."
-        case "recovery" if detail == NEVER_STORED:
+        case "recovery" if anomaly.never_stored:
             return "No server has it in its store so far."
         case _ if is_undecided(anomaly):
             return "It's too early to say if that breaks a promise."
@@ -97,6 +111,8 @@ def verdict(anomaly: AnomalyFound, config: ClusterConfig) -> str:
             return "That breaks no promise: only one write can win."
         case "no promise":
             return f"{store} doesn't promise better."
+    if anomaly.kind in WRONG_VALUES:
+        return "No fault excuses that."
     if config.own_code is not None:
         return "Your code broke this chapter's promise."
     return f"{store} broke its promise{f' of {detail}' if detail else ''}."
@@ -115,10 +131,12 @@ def count_texts(tally: Tally) -> dict[str, str]:
 def counts(tally: Tally) -> dict[str, int]:
     """Return the numbers of the row that keeps count, by their words."""
     not_sure = {"not sure": tally.unknown} if tally.unknown else {}
+    wrong = {"wrong": tally.wrong} if tally.wrong else {}
     return {
         "answered": tally.answered,
         "refused": tally.refused,
         **not_sure,
         "old": tally.old,
         "lost": tally.lost,
+        **wrong,
     }

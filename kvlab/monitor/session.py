@@ -19,7 +19,7 @@ from kvlab.monitor.evidence import Evidence
 from kvlab.monitor.fault_log import DATA_LOSS, TIMEOUT, Incident, at_server
 from kvlab.monitor.key_history import LostDisk
 from kvlab.monitor.overwrites import Overwrites
-from kvlab.monitor.read_check import ReadCheck
+from kvlab.monitor.read_check import ReadCheck, WrongValue
 from kvlab.monitor.report import Reporter
 from kvlab.monitor.wiped_disks import keys_on_disk
 from kvlab.promises import Fault
@@ -70,7 +70,9 @@ class MonitoredSession(ScriptSession):
             for node in set(self.world.up()) - was_up:
                 self._note_restart(node, command, saved.get(node))
         elif isinstance(command, Rot):
-            self.evidence.keys[command.key].lose_disk(LostDisk(NodeId(""), DATA_LOSS, now_ms))
+            history = self.evidence.keys[command.key]
+            history.lose_disk(LostDisk(NodeId(""), DATA_LOSS, now_ms))
+            history.has_other_values = True
         return step
 
     async def operate(self, command: Put | Get | Delete) -> Result:
@@ -110,9 +112,9 @@ class MonitoredSession(ScriptSession):
         history.servers.add(result.via)
         if self.evidence.is_real:
             self._note_real(result, request)
-        if operation.is_write:
+        if not is_read:
             history.add(self._with_ties(operation), result.op, needs)
-        elif is_read and result.outcome is Outcome.OK:
+        elif result.outcome is Outcome.OK:
             self._check(operation, result.op, needs)
         return result
 
@@ -124,6 +126,8 @@ class MonitoredSession(ScriptSession):
             self._report_incomplete()
         elif result == "right":
             self.world.tell(e.ReadChecked(self.world.at_ms(), NodeId(read.via), op))
+        elif isinstance(result, WrongValue):
+            self.world.tell(self._reporter.event_for_value(result, read, op))
         else:
             self.world.tell(self._reporter.event_for(result, check, op, r))
 
@@ -171,10 +175,18 @@ class MonitoredSession(ScriptSession):
             self.evidence.has_gaps = True
         else:
             self.evidence.faults.note_event(event)
-            if type(event) is e.NodeReady and event.kept_keys and not self.history:
-                self.evidence.had_data = True
+            if type(event) is e.NodeReady and not self.history:
+                self.evidence.had_data |= event.kept_keys > 0 or self._has_earlier_files()
             elif type(event) is e.NodeLeft and not event.handed_over:  # its copies go with it
                 self._lose_disk(event.node, Fault.AMNESIA)
+
+    def _has_earlier_files(self) -> bool:
+        """Return whether the cluster goes on from a data folder. Its values may be in any table."""
+        if not self.evidence.is_real:
+            return False
+        from kvlab.world.process.supervisor import ProcessWorld
+
+        return isinstance(self.world, ProcessWorld) and bool(self.world.keys_in_log)
 
     def _note_delivery(self, node: NodeId, operation: TracedOperation) -> None:
         if (history := self.evidence.keys.get(operation.key)) is None:

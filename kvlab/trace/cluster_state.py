@@ -360,6 +360,7 @@ class Model:
         if isinstance(event, e.OpEnded) and not (operation and operation.outcome):  # or its node's end did it
             self.ended.add(event.at_ms, event.outcome, event.took_ms)
             self.tally.count_request(event.kind, event.outcome)
+            self.tally.note_found(event.key, event.values)
         if operation is None:
             return
         if isinstance(event, e.OpStarted):
@@ -426,6 +427,7 @@ class Model:
             items.pop(next(iter(copies)), None)  # without its version, a value would seem to be behind
         if isinstance(event, e.Stored):
             _remember(items, event.key, event.value, ITEMS_MAX)
+            self.tally.note_found(event.key, (event.value, *event.siblings))
             self._place(event)
         else:
             items.pop(event.key, None)

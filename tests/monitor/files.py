@@ -11,7 +11,9 @@ KEEPS_ONE_SIBLING = (
     "return dict(sorted(kept.items())), context",
     "return dict(sorted(kept.items())[-1:]), context",
 )
-WRONG = READS_ONE, FORGETS_THE_CONTEXT, KEEPS_ONE_SIBLING
+INVENTS_A_VALUE = 5, "        return value\n", "        return value and 'v999'\n"
+STORES_NOTHING = 5, "await self.ask(W,", "if False: await self.ask(W,"
+WRONG = READS_ONE, FORGETS_THE_CONTEXT, KEEPS_ONE_SIBLING, INVENTS_A_VALUE, STORES_NOTHING
 
 
 def saved(folder, step, old="", new="", name=""):

@@ -27,11 +27,13 @@ class Read:
         self.writes = [op for op in self.known if op.is_write and op.outcome != "failed"]
         self.earlier_reads = [op for op in right_reads if op.key == read.key and op.end_ms < read.start_ms]
         self.sources = [op for op in self.writes if op.value in read.found]
+        self.causes = self.sources if read.found else [op for op in self.writes if op.value is None]
+        """The writes that may have left the answer. For an empty one, these are the deletes."""
+        self.unwritten = set(read.found) - {op.value for op in self.sources}
 
     def is_older_than(self, write, slack_ms=0):
         """Return whether all that the read has found was over before this write began."""
-        sources = self.sources if self.read.found else [op for op in self.writes if op.value is None]
-        return all(ok_ms(source) + slack_ms < write.start_ms for source in sources)
+        return all(ok_ms(op) + slack_ms < write.start_ms for op in self.causes)
 
     def replaced_by(self, write):
         values, count = set(write.replaces or ()), -1
@@ -42,8 +44,7 @@ class Read:
 
     def ended_before(self, write):
         """Return whether the clients of all that the read has found had their answers, with an ok or not."""
-        sources = self.sources if self.read.found else [op for op in self.writes if op.value is None]
-        return bool(sources) and all(source.end_ms < write.start_ms for source in sources)
+        return bool(self.causes) and all(op.end_ms < write.start_ms for op in self.causes)
 
     def lacks_sibling(self, write):
         """Return whether any earlier read has found this write, and nothing here can have replaced it."""
@@ -68,13 +69,12 @@ class Read:
     def may_blame_a_clock(self, anomaly, skews):
         """Return whether a clock was wrong in time to misdate a write. `skews` are the ClockSkewed events."""
         named = [op for op in self.writes if op.value == anomaly.value]
-        sources = self.sources if self.read.found else [op for op in self.writes if op.value is None]
         if any(op.mortal for op in self.writes):
             return bool(skews)
         return any(
             skew.skew_ms and skew.at_ms <= ok_ms(write)
             for skew in skews
-            for write in (sources if skew.skew_ms > 0 else named)
+            for write in (self.causes if skew.skew_ms > 0 else named)
         )
 
     def may_vanish(self, write):
@@ -85,6 +85,8 @@ class Read:
     def must(self):
         """Return the kinds of marks of which the read needs one. With none, it may be right."""
         read, kinds = self.read, set()
+        if self.unwritten:
+            return {"never written", "had failed"}
         for write in self.writes:
             if write.value in read.found or (
                 self.may_vanish(write) and (self.has_contexts or not read.found)
@@ -109,6 +111,9 @@ class Read:
         """Return whether the history has what this mark says."""
         read = self.read
         named = [op for op in self.writes if op.value == anomaly.value]
+        if anomaly.kind in ("never written", "had failed"):
+            has_failed = any(op.value == anomaly.value for op in self.known)
+            return anomaly.value in self.unwritten and has_failed == (anomaly.kind == "had failed")
         if anomaly.revived is not None and anomaly.kind == "overwritten":
             return any(op in self.passed_over() for op in named)
         if anomaly.revived is not None:
@@ -119,7 +124,8 @@ class Read:
         if anomaly.value in read.found:
             return False
         if anomaly.kind == "overwritten":
-            return any(self.is_blind(by, write) for write in named for by in self.sources)
+            is_blind = any(self.is_blind(by, write) for write in named for by in self.causes)
+            return is_blind and anomaly.by_delete == (not read.found)
         if anomaly.kind == "went back":
             found = () if anomaly.value is None else (anomaly.value,)
             others = [op for op in self.earlier_reads if op.found == found or anomaly.value in op.found]
@@ -132,7 +138,10 @@ class Read:
             )
         was_found_before = [op.end_ms for op in self.earlier_reads if op.found == read.found]
         return any(
-            self.is_older_than(op) or min(was_found_before, default=inf) < op.start_ms for op in acknowledged
+            self.is_older_than(op)
+            or self.ended_before(op)
+            or min(was_found_before, default=inf) < op.start_ms
+            for op in acknowledged
         )
 
     def is_blind(self, by, write):
@@ -148,4 +157,4 @@ class Read:
         *before, write, by = sorted(self.writes, key=ok_ms)
         is_in_order = ok_ms(write) < by.start_ms and ok_ms(by) < self.read.start_ms
         is_in_order &= all(ok_ms(op) < write.start_ms for op in before)
-        return is_in_order and bool(write.value) and self.sources == [by] and self.is_blind(by, write)
+        return is_in_order and bool(write.value) and by in self.causes and self.is_blind(by, write)

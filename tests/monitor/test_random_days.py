@@ -67,9 +67,8 @@ def assert_marks_are_true_and_complete(verdicts, session):
         judged = mark_oracle.Read(read, history, stage.contexts, right)
         if isinstance(verdict, e.AnomalyFound):
             assert judged.may(verdict), (str(read), verdict)
-        if verdict is None:  # only with a time to live, a value of no write, or an earlier unknown write
-            is_open = any(op.mortal for op in judged.writes) or judged.passed_over()
-            assert len(judged.sources) < len(read.found) or is_open, str(read)
+        if verdict is None:  # only with a time to live, or an earlier unknown write
+            assert any(op.mortal for op in judged.writes) or judged.passed_over(), str(read)
         elif kinds := judged.must():
             assert getattr(verdict, "kind", "right") in kinds, str(read)
 
@@ -130,14 +129,13 @@ def test_among_unknown_writes_and_wrong_clocks_each_mark_is_there_and_has_its_ca
         reader.run.world.watch(lambda event: isinstance(event, VERDICTS) and verdicts.append(event))
         reader.run.world.watch(lambda event: isinstance(event, e.ClockSkewed) and skews.append(event))
         for number in range(2 * LINES):
-            stored = {items.get(b"cart:42") for items in reader.model.items.values()}
             reader.do(line := unsure_line(random, number))
             if not line.startswith("get"):
                 continue
             history, op = reader.run.session.history, next(reversed(reader.model.operations.values()))
             judged = mark_oracle.Read(history[-1], history, stage == 6, [])
-            if op.is_right:  # an acknowledged write must not vanish without a mark
-                assert all(write.value in stored for write in judged.passed_over()[-1:]), line
+            if op.is_right:
+                assert not judged.passed_over(), line
             elif op.anomaly is not None and op.anomaly.detail == "skew":
                 assert judged.may_blame_a_clock(op.anomaly, skews)
         assert [one for one in anomalies(verdicts) if not one.excuse] == []
@@ -170,8 +168,9 @@ def test_among_retries_no_read_that_goes_back_gets_a_check_mark(stage, seed):
 def test_on_a_day_without_faults_each_lost_update_is_marked(is_a_file, seed, tmp_path):
     random, marks = Random(seed), 0
     with Reader(saved(tmp_path, 5) if is_a_file else 5, seed=seed) as reader:
-        for number in range(LINES):
-            request = random.choice([f"put cart:42 v{number}", "get cart:42"])
+        for number in range(3 * LINES):
+            deletes = [] if is_a_file else ["del cart:42"]
+            request = random.choice([f"put cart:42 v{number}", "get cart:42"] * 2 + deletes)
             reader.do(f"{request} via n{random.randint(1, 5)} {random.choice(['', 'as ann', 'as ben'])}")
             history, op = reader.run.session.history, next(reversed(reader.model.operations.values()))
             if op.kind == "get":

@@ -124,13 +124,12 @@ def test_a_second_lost_disk_is_beyond_each_promise():
     ("stage", "settings", "lines"),
     [
         (5, {"r": 1}, (MILK, CUT, f"{BREAD} w=3", READ)),
-        (5, {"r": 1}, (MILK, CUT, f"put cart:42 eggs via {FIRST}", BREAD, READ)),
         (5, {}, (f"{MILK} ttl=1s", "wait 2s", READ)),
         (6, {}, (MILK, f"{BREAD} as ben", READ)),
         (6, {}, (MILK, f"{BREAD} as ben", f"del cart:42 via {SECOND}", READ)),
         (6, {}, (MILK, BREAD, f"{MILK} as ben", BREAD, READ)),
     ],
-    ids=["unknown", "older unknown", "expired", "siblings", "deleted sibling", "equal values"],
+    ids=["unknown", "expired", "siblings", "deleted sibling", "equal values"],
 )
 def test_a_right_answer_gets_no_mark(stage, settings, lines):
     sentence, tally = played(stage, *lines, **settings)
@@ -187,8 +186,8 @@ def test_a_key_with_a_long_history_is_still_judged():
 
 
 def test_errors_count_as_refused_and_an_unknown_write_does_not():
-    tally = played(5, MILK, CUT, f"put cart:42 eggs via {FIRST}", READ)[1]
-    assert counts(tally) == {"answered": 1, "refused": 1, "not sure": 1, "old": 0, "lost": 0}
+    tally = played(5, MILK, CUT, f"put cart:42 eggs via {FIRST}", READ, READ)[1]
+    assert counts(tally) == {"answered": 1, "refused": 2, "not sure": 1, "old": 0, "lost": 0}
 
 
 # -- checked answers, lost updates, and reads that go back ---------------------------------------
@@ -209,6 +208,7 @@ def last_read(stage, *lines, **settings):
         (5, {"r": 1}, (MILK, CUT, f"{BREAD} w=3", READ), "✓ read"),
         (5, {"r": 1}, STALE, "✗ old value"),
         (5, {}, (MILK, f"{BREAD} as ben", READ), "! overwritten"),
+        (6, {"resolve": "union"}, (MILK, READ), "✓ read"),
         (6, {"resolve": "union"}, (MILK, f"{BREAD} as ben", READ), "? not checked"),
         (1, {}, ("put cart:42 milk ttl=1m", "kill n1", "restart n1", "get cart:42"), "? not checked"),
         (1, {}, ("put cart:42 milk ttl=1s", "wait 2s", "get cart:42"), "✓ read"),
@@ -250,7 +250,9 @@ def test_the_later_timestamp_overwrites_a_write_from_the_other_side_of_a_cut():
         (5, (MILK, f"{READ} as ben", f"{BREAD} as ben")),
         (5, (MILK, "put cart:42 milk,eggs as ben")),
         (5, (MILK, "put cart:42 milk,eggs as ben", f"{BREAD} as ben")),
-        (5, (MILK, "del cart:42 as ben")),
+        (5, (MILK, f"{READ} as ben", "del cart:42 as ben")),
+        (5, (MILK, "del cart:42")),
+        (5, ("del cart:42", "del cart:42 as ben")),
         (5, (MILK, f"{BREAD} as ben", READ, "put cart:42 eggs")),
         (1, ("put cart:42 milk", "put cart:42 bread as ben")),
     ],
@@ -261,12 +263,36 @@ def test_the_later_timestamp_overwrites_a_write_from_the_other_side_of_a_cut():
         "kept",
         "kept at first",
         "deleted",
+        "own delete",
+        "deleted twice",
         "written again",
         "linearizable",
     ],
 )
 def test_a_write_that_is_replaced_on_purpose_is_not_overwritten(stage, lines):
     assert last_read(stage, *lines, "get cart:42").is_right
+
+
+@pytest.mark.parametrize("stage", [4, 5])
+def test_a_delete_overwrites_a_write_that_its_client_has_not_read(stage):
+    sentence, tally = played(stage, MILK, f"{READ} as ben", BREAD, "del cart:42 as ben", READ, READ)
+    assert sentence == (
+        "Ann gets nothing. Ann's [bread] got an ok, but Ben deleted it without seeing it. "
+        "That breaks no promise: only one write can win."
+    )
+    assert count_texts(tally)["lost"] == "1 lost (overwritten)"
+
+
+def test_a_write_without_an_ok_does_not_hide_an_overwrite():
+    unknown = f"put cart:42 eggs via {FIRST} as cleo"
+    sentence = said(5, MILK, f"{BREAD} as ben", CUT, unknown, f"get cart:42 via {SECOND}")
+    assert "Ann's [milk] got an ok, but Ben overwrote it" in sentence
+
+
+def test_a_write_that_dies_with_its_disks_is_not_blamed_on_a_delete():
+    delete = ("partition cart:42#out | others", "del cart:42 via cart:42#out as ben", "heal")
+    read = last_read(5, MILK, *delete, *wiped(FIRST), *wiped(SECOND), *wiped(THIRD), READ)
+    assert (read.values, read.anomaly) == ((), None)
 
 
 @pytest.mark.long
@@ -337,6 +363,24 @@ def test_a_read_that_finds_the_earlier_of_two_unknown_writes_goes_back():
 
 
 @pytest.mark.parametrize(
+    ("later", "missed"), [(BREAD, "[bread]"), (f"del cart:42 via {SECOND}", "delete")], ids=["put", "delete"]
+)
+def test_an_unknown_write_is_old_if_a_later_write_has_an_ok_and_the_newest_timestamp(later, missed):
+    sentence, tally = played(5, MILK, CUT, f"put cart:42 tea via {FIRST}", later, READ, r=1)
+    assert sentence == (
+        f"Ann gets tea. That misses Ann's {missed}, which got an ok. R = 1 with W = 2 allows that."
+    )
+    assert (tally.old, tally.lost) == (1, 0)
+
+
+@pytest.mark.long
+def test_an_unknown_write_is_not_checked_while_it_may_win_over_a_later_one(tmp_path):
+    lines = (MILK, CUT, f"put cart:42 tea via {FIRST}", BREAD, READ)
+    assert read_mark(last_read(5, f"skew {FIRST} +1h", *lines, r=1)).words == "not checked"
+    assert read_mark(last_read(saved(tmp_path, *READS_ONE), *lines)).words == "not checked"
+
+
+@pytest.mark.parametrize(
     "earlier", ["put cart:42 tea via n2", "put cart:42 tea via n2 as ben", "del cart:42 via n2"]
 )
 def test_a_write_that_loses_to_the_timestamp_of_an_unknown_write_is_lost(earlier):
@@ -401,6 +445,78 @@ class Mine(kvlab.Node):
 def test_a_write_that_was_never_stored_gets_no_false_excuse(lines, verdict, tmp_path):
     (path := tmp_path / "mine.py").write_text(KEEPS_THE_FIRST)
     assert said(declared(path), "put cart:42 milk", *lines, "get cart:42").endswith(verdict)
+
+
+STORES_LATER = """import kvlab
+
+class Mine(kvlab.Node):
+    async def put(self, key, value): self.spawn(self.keep, key, value)
+    async def get(self, key): return self.store.get(key) or self.disk.get(key)
+    async def keep(self, key, value):
+        await self.sleep(5000)
+        self.{}[key] = value
+"""
+
+
+@pytest.mark.parametrize(("table", "then"), [("store", ()), ("disk", ("get cart:42",))])
+def test_a_write_that_a_promise_needed_counts_as_lost_until_it_turns_up(table, then, tmp_path):
+    (path := tmp_path / "mine.py").write_text(STORES_LATER.format(table))
+    lines = ("put cart:42 milk", "get cart:42")
+    sentence, tally = played(declared(path), *lines, "get cart:42")
+    assert sentence == (
+        "Ann gets nothing. Ann's [milk] got an ok, but no server has it in its store. "
+        "Your file broke its promise of linearizable."
+    )
+    assert (tally.old, tally.lost) == (0, 1)
+    assert read_mark(last_read(declared(path), *lines)).words == "not stored"
+    tally = played(declared(path), *lines, "wait 6s", *then)[1]
+    assert (tally.old, tally.lost) == (1, 0)
+
+
+ADDS_CAVIAR = """import kvlab
+
+class Mine(kvlab.Node):
+    promises = [{!r}]
+    async def put(self, key, value): self.store[key] = value
+    async def get(self, key): return "caviar"
+"""
+
+
+@pytest.mark.parametrize("lines", [(), ("put cart:42 milk", "kill n2"), ("put cart:7 caviar",)])
+def test_a_value_that_no_client_has_written_is_wrong(lines, tmp_path):
+    (path := tmp_path / "mine.py").write_text(ADDS_CAVIAR.format("linearizable"))
+    sentence, tally = played(declared(path), *lines, "get cart:42")
+    assert sentence == "Ann gets caviar. No client has written [caviar] to this key. No fault excuses that."
+    assert (counts(tally)["wrong"], tally.old, tally.lost, tally.is_complete) == (1, 0, 0, True)
+    assert read_mark(last_read(declared(path), *lines, "get cart:42"))[:2] == ("✗", "wrong value")
+
+
+@pytest.mark.parametrize(
+    ("promise", "lines"),
+    [
+        ("no-lost-writes", ("put cart:42 milk",)),
+        ("linearizable", ("put cart:42 caviar", *["put cart:42 milk"] * WRITES_MAX)),
+    ],
+    ids=["may merge", "forgotten"],
+)
+def test_a_value_that_may_have_a_reason_is_not_checked(promise, lines, tmp_path):
+    (path := tmp_path / "mine.py").write_text(ADDS_CAVIAR.format(promise))
+    assert read_mark(last_read(declared(path), *lines, "get cart:42")).words == "not checked"
+
+
+def test_a_damaged_value_is_not_checked():
+    read = last_read(5, MILK, f"rot cart:42 at {FIRST}", CUT, READ, r=1)
+    assert (read.values, read_mark(read).words) == ((b"milj",), "not checked")
+
+
+def test_a_value_whose_write_has_failed_is_wrong(tmp_path):
+    cas = "    async def cas(self, key, old, new): return False\n"
+    (path := tmp_path / "mine.py").write_text(ADDS_CAVIAR.format("linearizable") + cas)
+    failed, others = "put cart:42 caviar if milk as ben", ["put cart:42 eggs if milk"] * (WRITES_MAX - 1)
+    assert said(declared(path), failed, *others, "get cart:42") == (
+        "Ann gets caviar. But Ben's [caviar] had failed, so no read may find it. No fault excuses that."
+    )
+    assert said(declared(path), failed, *others, others[0], "get cart:42") == ""
 
 
 WRITES_TO_TWO = """import kvlab
@@ -657,6 +773,27 @@ def test_the_wipe_of_an_empty_disk_is_no_excuse_on_real_nodes(tmp_path):
 
     (path := tmp_path / "mine.py").write_text(WRITES_TO_TWO)
     assert asyncio.run(play()) == ["linearizable", "amnesia"]
+
+
+@pytest.mark.processes
+def test_a_value_from_an_earlier_run_is_not_called_wrong(tmp_path):
+    async def play(*lines):
+        run = Run(ProcessWorld(ClusterConfig(stage=declared(path), nodes=1), data_dir=tmp_path / "data"))
+        try:
+            await run.start()
+            for line in lines:
+                await run.do(parse_line(line))
+            return run.timeline.newest.tally.wrong, run.timeline.newest.tally.is_complete
+        finally:
+            await run.world.close()
+
+    (path := tmp_path / "mine.py").write_text(
+        "import kvlab\n\nclass Mine(kvlab.Node):\n"
+        "    async def put(self, key, value): self.disk[key] = value\n"
+        "    async def get(self, key): return self.disk.get(key, 'caviar')\n"
+    )
+    assert asyncio.run(play("put a milk", "get b")) == (1, True)
+    assert asyncio.run(play("get a")) == (0, False)
 
 
 def test_a_value_that_events_shorten_is_never_called_lost():

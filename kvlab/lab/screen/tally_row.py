@@ -8,6 +8,7 @@ from kvlab.lab.tabs.view_model import View
 from kvlab.monitor.sentences import INCOMPLETE, count_texts, counts
 
 BETWEEN = Span(" · ", DIM)
+BAD_NEWS = ("old", "lost", "wrong")
 
 
 def tally_line(view: View, width: int) -> Line:
@@ -27,7 +28,7 @@ def tally_line(view: View, width: int) -> Line:
         ]
     for texts in choices:
         parts = [
-            Span(text, BAD if word in ("old", "lost") and now[word] else DIM) for word, text in texts.items()
+            Span(text, BAD if word in BAD_NEWS and now.get(word) else DIM) for word, text in texts.items()
         ]
         parts += [] if tally.is_complete else [Span(INCOMPLETE, DIM)]
         line = [span for part in parts for span in (BETWEEN, part)][1:]

@@ -90,9 +90,9 @@ def finds(*values: bytes) -> Test:
 
 
 def misses_no_write(model: Model) -> bool:
-    """The last read has given an error, or has missed no acknowledged write."""
+    """The last read has given an error, or has neither a missed write nor a wrong value."""
     op = _last(model, "get")
-    return op is not None and (op.anomaly is None or op.anomaly.kind != "missed")
+    return op is not None and (op.anomaly is None or op.anomaly.kind in ("went back", "overwritten"))
 
 
 def finds_the_last_ok(model: Model) -> bool:

@@ -82,7 +82,18 @@ def is_missed(f, write, found):
 
 
 def misses(f, who, text):
-    return any(is_missed(f, write, f.end.values) for write in acknowledged(f, who, text))
+    return any(
+        is_missed(f, write, f.end.values) or follows_the_answer(f, write)
+        for write in acknowledged(f, who, text)
+    )
+
+
+def follows_the_answer(f, write):
+    """Return whether each write of the answer had ended, with an ok or not, before this one began."""
+    writes = [one for one in requests(f) if one.start.kind != "get"]
+    sources = [one for one in writes if one.start.value in (f.end.values or (None,))]
+    has_ended = all(one.end and one.end.at_ms <= write.start.at_ms for one in sources)
+    return bool(sources) and has_ended and not f.stage.contexts
 
 
 def is_lost(f, who, text):
@@ -112,8 +123,9 @@ def was_read(f, who, text):
     return value not in f.end.values and any(value in values or not (value or values) for values in found)
 
 
-def overwrote(f, who, text, by):
-    winners = [one for one in requests(f) if (one.start.value,) == f.end.values]
+def overwrote(f, who, text, by, verb):
+    left = (None,) if verb == "deleted" and not f.end.values else f.end.values
+    winners = [one for one in requests(f) if one.start.kind != "get" and (one.start.value,) == left]
     is_by = any((one.start.client or "ann") == by.lower() for one in winners)
     return bool(acknowledged(f, who, text)) and value_of(text) not in f.end.values and is_by and by != who
 
@@ -122,6 +134,10 @@ def lost_to_an_earlier_write(f, who, text):
     earlier = [one for one in requests(f) if one.start.kind != "get" and one.ok_ms == inf]
     winners = [one for one in earlier if one.start.value in (f.end.values or (None,))]
     return any(one.start.at_ms < write.start.at_ms for one in winners for write in acknowledged(f, who, text))
+
+
+def has_no_write(f, text):
+    return value_of(text) in f.end.values and all(one.start.value != value_of(text) for one in requests(f))
 
 
 def quorums_allow(f, r, w):
@@ -176,9 +192,13 @@ RULES = {
     r"(?:Ann|Ben) gets an answer": lambda f: f.end.outcome == "ok",
     rf"That misses {WRITE}, which got an ok": misses,
     rf"{WRITE} got an ok, but is lost: no server stores it": is_lost,
+    rf"{WRITE} got an ok, but no server has it in its store": is_lost,
+    r"No client has written (\[[^]]+\]) to this key": has_no_write,
+    rf"But {WRITE} had failed, so no read may find it": lambda f, who, text: has_no_write(f, text),
+    r"No fault excuses that": lambda f: f.may_break_promises,
     rf"But {WRITE} had replaced (\[[^]]+\])": had_replaced,
     rf"That goes back in time: another read had found {WRITE}": was_read,
-    rf"{WRITE} got an ok, but (Ann|Ben) overwrote it without seeing it": overwrote,
+    rf"{WRITE} got an ok, but (Ann|Ben) (overwrote|deleted) it without seeing it": overwrote,
     rf"{WRITE} got an ok, but lost to an earlier write": lost_to_an_earlier_write,
     r"No server has it in its store so far": lambda f: f.ever(e.AnomalyFound, excuse="recovery"),
     r"It's too early to say if that breaks a promise": lambda f: f.ever(e.AnomalyFound, is_lost=True),

@@ -101,9 +101,13 @@ def test_case_excuses_only_a_fault_that_none_of_its_checks_has(chapter, wiped, e
 
 
 @pytest.mark.long
-def test_value_that_no_customer_wrote_is_not_checked():
-    text = edited({"found = None": "return 'tea'"})
-    assert start(put("milk"), get("n2"), text=text)["shop"]["tally"].endswith("some reads not checked")
+def test_value_that_no_customer_wrote_is_wrong():
+    found = start(put("milk"), get("n2"), text=edited({"found = None": "return 'tea'"}))
+    assert found["run"]["headline"].endswith(
+        "No client has written 'tea' to this key. No fault excuses that."
+    )
+    assert screen(found, "Ben") == ("“tea”", "✗ wrong value")
+    assert found["shop"]["tally"].endswith("0 lost · 1 wrong")
 
 
 def test_empty_disk_loses_a_write_and_the_chapter_allows_that():
@@ -183,7 +187,9 @@ def test_chapter_5_shows_the_write_that_ben_overwrites():
     assert found["shop"]["tally"] == "3 answered · 0 refused · 0 old · 1 lost (overwritten)"
 
 
-def test_a_value_that_no_customer_has_written_gets_no_check_mark():
-    text = "import kvlab\n\nclass Liar(kvlab.Node):\n    async def put(self, key, value): ...\n"
-    text += "    async def get(self, key): return 'eggs'\n"
-    assert screen(start(put("milk"), get("n2"), text=text), "Ben") == ("eggs", "not checked")
+def test_a_value_that_a_store_may_have_merged_is_not_checked():
+    text = "import kvlab\n\nclass Merges(kvlab.Node):\n    promises = ['convergence']\n"
+    text += "    async def put(self, key, value): ...\n    async def get(self, key): return 'eggs'\n"
+    found = start(put("milk"), get("n2"), text=text)
+    assert screen(found, "Ben") == ("eggs", "not checked")
+    assert found["shop"]["tally"].endswith("some reads not checked")
