@@ -15,7 +15,7 @@ from kvlab.errors import NodeDown, Outcome
 from kvlab.messages import NodeId, OpId
 from kvlab.monitor import fault_log
 from kvlab.monitor.contract import Contract, declared_contract
-from kvlab.monitor.evidence import Evidence
+from kvlab.monitor.evidence import LATE_EVENTS_MS, Evidence
 from kvlab.monitor.fault_log import DATA_LOSS, TIMEOUT, Incident, at_server
 from kvlab.monitor.key_history import LostDisk
 from kvlab.monitor.overwrites import Overwrites
@@ -115,13 +115,15 @@ class MonitoredSession(ScriptSession):
         if not is_read:
             history.add(self._with_ties(operation), result.op, needs)
         elif result.outcome is Outcome.OK:
-            self._check(operation, result.op, needs)
+            await self._check(operation, result.op, needs)
         return result
 
-    def _check(self, read: Operation, op: OpId, r: int | None) -> None:
+    async def _check(self, read: Operation, op: OpId, r: int | None) -> None:
         running = [self._recorded(begun, None) for begun in self.evidence.keys[read.key].running]
         check = ReadCheck(self.evidence, read, running)
         result = check.run()
+        if isinstance(result, WrongValue) and await self._is_shared_after_all(read.key):
+            result = "unchecked"
         if result == "unchecked":
             self._report_incomplete()
         elif result == "right":
@@ -130,6 +132,12 @@ class MonitoredSession(ScriptSession):
             self.world.tell(self._reporter.event_for_value(result, read, op))
         else:
             self.world.tell(self._reporter.event_for(result, check, op, r))
+
+    async def _is_shared_after_all(self, key: Key) -> bool:
+        """Wait until real nodes have reported their last writes. Return whether a Redis client made one."""
+        if self.evidence.is_real:
+            await asyncio.sleep(LATE_EVENTS_MS / 1000)
+        return key in self.evidence.shared_keys
 
     def _report_incomplete(self) -> None:
         if not self._is_incomplete:

@@ -727,6 +727,17 @@ def test_a_write_that_all_replicas_ignore_is_lost_at_once_also_on_real_nodes(mon
         assert (reader.model.tally.old, reader.model.tally.lost) == (0, 1)
 
 
+def test_a_value_is_not_wrong_if_a_real_node_reports_its_write_only_after_the_read(monkeypatch, tmp_path):
+    (path := tmp_path / "mine.py").write_text(ADDS_CAVIAR.format("linearizable"))
+    with Reader(declared(path)) as reader:
+        reader.do("put cart:42 milk")
+        evidence, loop = reader.run.session.evidence, reader.run.world.loop
+        monkeypatch.setattr(evidence, "is_real", True)
+        loop.call_at(loop.now + 0.1, evidence.shared_keys.add, b"cart:42")
+        reader.do("get cart:42")
+        assert (reader.model.tally.wrong, reader.model.tally.is_complete) == (0, False)
+
+
 @pytest.mark.processes
 def test_real_nodes_get_the_mark_until_a_redis_client_writes_the_key():
     async def play():
