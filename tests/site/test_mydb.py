@@ -172,6 +172,15 @@ def test_new_reader_who_goes_further_with_a_piece_is_not_asked(quiet_page):
     leads_to(page, "mydb-3")
 
 
+def test_all_milestones_of_the_longest_chapter_fit_on_a_phone(page):
+    page.set_viewport_size({"width": 390, "height": 800})
+    open_step(page, 6)
+    write(page, solution_text(6))
+    button(page, "Check").click()
+    expect(page.locator(".kv-verdict")).to_contain_text("milestones pass", timeout=PATIENCE_MS)
+    assert page.evaluate("document.documentElement.scrollWidth") <= 390
+
+
 def test_pass_offers_questions_whose_runs_leave_the_editor_alone(page):
     open_step(page, 1)
     write(page, solution_text(1))
