@@ -38,6 +38,7 @@ def test_picture_opens_in_view(page: Page) -> None:
     button(page, "Run").click()
     button(page, "Copies").click(timeout=PATIENCE_MS)
     button(page, "Ring").click()
+    expect(page.locator(".kv-live")).to_contain_text("heard ok", timeout=PATIENCE_MS)  # it may come later
     expect(page.locator(".kv-design-panel")).to_be_in_viewport(ratio=0.9)
 
 

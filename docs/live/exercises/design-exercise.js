@@ -207,7 +207,8 @@ export class DesignExercise extends Exercise {
     this.foldTask(); // if the start hangs, Stop is in view
     const hasStarted = await this.live.start();
     this.offerFailure("Back to the failure");
-    if (hasStarted) this.revealRun();
+    const hasScrolled = this.$(".kv-pane").scrollTop > 0; // such as to a picture, before the first answer
+    if (hasStarted && !hasScrolled) this.revealRun();
   }
 
   offerFailure(label) {
