@@ -32,7 +32,8 @@ def counted(model: Model, op: TracedOperation) -> str:
     """Describe an operation that has ended, by the answers that counted."""
     group, usual = group_of(model, op), outcome(model, op)
     if op.kind == "get" and op.error == "QuorumNotReached":
-        return fitted(f"{usual} A read needs R = {group.needs} answers.", usual)
+        answers = "answer" if group.needs == 1 else "answers"
+        return fitted(f"{usual} A read needs R = {group.needs} {answers}.", usual)
     if op.anomaly is not None and op.anomaly.kind != "missed":
         return usual
     if op.anomaly is not None:
