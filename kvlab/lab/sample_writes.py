@@ -42,11 +42,13 @@ def next_value(
         sign = "" if any(value.isdigit() for value in known) else "$"
         price = BENS_PRICE if is_ben else PRICE
         return f"{sign}{_left(_amounts(key, known), _amounts(key, everywhere), price)}"
-    has = _groceries(known)
-    if merges and has and all(_groceries([value]) != has for value in known):
+    has = _items(known)
+    if has.isdisjoint(GROCERIES) and not (merges and len(known) > 1):  # it's no cart, so begin one
+        has = set()
+    if merges and has and all(_items([value]) != has for value in known):
         return _cart(has)
     wanted = BENS_GROCERIES if is_ben else GROCERIES
-    taken = _groceries(everywhere)
+    taken = _items(everywhere)
     # Something that no server has comes first, so you can tell the two sides of a cut apart.
     new = sorted((item for item in wanted if item not in has), key=lambda item: item in taken)
     return _cart({*has, new[0]}) if new else wanted[0]
@@ -69,9 +71,9 @@ def _left(known: list[int], everywhere: list[int], price: int) -> int:
     return max(0, before - (price // 2 if before - price in everywhere else price))
 
 
-def _groceries(values: Sequence[bytes]) -> set[str]:
-    return {item for value in values for item in value.decode(errors="replace").split(",")} & {*GROCERIES}
+def _items(values: Sequence[bytes]) -> set[str]:
+    return {item for value in values for item in value.decode(errors="replace").split(",")} - {""}
 
 
 def _cart(items: set[str]) -> str:
-    return ",".join(item for item in GROCERIES if item in items)
+    return ",".join([*(item for item in GROCERIES if item in items), *sorted(items - {*GROCERIES})])

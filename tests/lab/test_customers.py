@@ -178,6 +178,29 @@ def test_ben_pays_from_a_gift_card_that_he_has_not_read_yet():
 
 
 @pytest.mark.long
+def test_narrow_row_keeps_the_bad_news():
+    with open_lab(5, r=1, w=1) as keys:
+        keys.press("p O w c g")
+        rows = ["".join(span.text for span in tally_line(keys.controls.view(), width)) for width in (30, 10)]
+    assert re.fullmatch(r"\d answered · 1 old · 0 lost", rows[0])
+    assert rows[1] == "1 old"
+
+
+@pytest.mark.parametrize(
+    ("known", "merges", "value"),
+    [
+        ([b"eggs", b"tea"], True, "eggs,tea"),
+        ([b"tea", b"coffee"], True, "coffee,tea"),
+        ([b"eggs,tea"], True, "milk,eggs,tea"),
+        ([b"hello"], True, "milk"),
+        ([b"hello", b"world"], False, "milk"),
+    ],
+)
+def test_merge_keeps_items_that_the_reader_has_typed(known, merges, value):
+    assert next_value(b"cart:42", known, merges=merges) == value
+
+
+@pytest.mark.long
 def test_only_a_count_of_bad_answers_is_red():
     with open_lab(5, r=1, w=1) as keys:
         keys.press("p O w c g")

@@ -26,12 +26,17 @@ def tally_line(view: View, width: int) -> Line:
                 for word, (mine, theirs) in both.items()
             },
         ]
+    # In too narrow a row, leave out the counts that say least. A cut would hide the bad news at its end.
+    for dull in sorted((word for word in now if not _is_bad(word, now)), key=lambda word: now[word] > 0):
+        choices.append({word: text for word, text in choices[-1].items() if word != dull})
     for texts in choices:
-        parts = [
-            Span(text, BAD if word in BAD_NEWS and now.get(word) else DIM) for word, text in texts.items()
-        ]
+        parts = [Span(text, BAD if _is_bad(word, now) else DIM) for word, text in texts.items()]
         parts += [] if tally.is_complete else [Span(INCOMPLETE, DIM)]
         line = [span for part in parts for span in (BETWEEN, part)][1:]
         if length(line) <= width:
             break
     return line
+
+
+def _is_bad(word: str, by_word: dict[str, int]) -> bool:
+    return word in BAD_NEWS and by_word.get(word, 0) > 0
