@@ -138,7 +138,7 @@ def test_last_milestone_with_a_demand_keeps_its_own_tips_when_it_fails_again(che
 @pytest.mark.parametrize(
     ("failing", "words"), [(-3, "milestone"), (-2, "Milestones 1 to"), (-1, "Milestones 1 to")]
 )
-def test_page_says_that_the_chapters_own_milestones_pass(check, failing, words):
+def test_page_and_terminal_say_that_the_chapters_own_milestones_pass(check, failing, words):
     verdict = check(SLIP, Checkpoint())
     results = [replace(one, outcome=CheckOutcome.PASSED) for one in verdict.progress.milestones]
     results[failing] = replace(results[failing], outcome=CheckOutcome.FAILED)
@@ -146,6 +146,7 @@ def test_page_says_that_the_chapters_own_milestones_pass(check, failing, words):
     said = milestone_view(verdict, SLIP)["said"]
     assert said.startswith(words)
     assert said.endswith(f"milestone {len(NAMES) + failing + 1} of {len(NAMES)} fails")
+    assert (f"Milestones 1 to {len(NAMES) + failing} pass." in screen(verdict)) == (words != "milestone")
 
 
 def checkpoint_after(before, reached, text="x = 2", began_as="x = 0", of=OF):

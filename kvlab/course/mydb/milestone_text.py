@@ -132,7 +132,7 @@ def report_heading(verdict: Verdict) -> list[tuple[str, str]]:
     """Return the (paragraph, color) pairs above a failure's report. There may be none.
 
     They give the failing milestone's rule unless the report does, and say where the reader is if it has
-    passed before.
+    passed before. They also say if all the chapter's own milestones pass, because no next task will.
     """
     current, first = verdict.progress.current, verdict.first
     if current is None or first is None or first.failure is None:
@@ -141,7 +141,8 @@ def report_heading(verdict: Verdict) -> list[tuple[str, str]]:
     is_named = found is not None and current.rule == (found.rule or found.check)
     if verdict.progress.has_regressed:
         return _regression_paragraphs(verdict, with_rule=not is_named)
-    return [] if is_named else [(f"Milestone: {current.rule}", "")]
+    paragraphs = [(f"{praise}.", "green")] if (praise := own_milestones_pass(verdict)) else []
+    return paragraphs if is_named else [*paragraphs, (f"Milestone: {current.rule}", "")]
 
 
 def place_paragraphs(verdict: Verdict) -> list[tuple[str, str]]:
