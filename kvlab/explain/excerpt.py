@@ -24,6 +24,8 @@ from kvlab.explain.text.words import as_python, call_as_python
 NOTES_MAX = 2
 HELPER_MAX = 600
 """The most characters of a helper's call and result."""
+TRAFFIC_UNITS = ("messages", "bytes", "kB")
+"""The units in which a method has a share of the measured number."""
 
 
 class Excerpt(NamedTuple):
@@ -76,7 +78,7 @@ def _notes(
     for sharing in anomalies.shared_values(record, distances):
         yield notes.about_shared_value(sharing), sharing
     if isinstance(violation, v.OverBudget):
-        if violation.method:
+        if violation.method and violation.unit in TRAFFIC_UNITS:
             yield notes.about_traffic(violation, failure), None
     elif not has_crashed and record.log.calls and record.steps[-1].ms > 0:  # otherwise, nothing had time to
         yield from (

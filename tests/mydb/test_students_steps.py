@@ -7,6 +7,9 @@ import pytest
 from kvlab.course.engine.run_checks import PartRunner, run_checks
 from kvlab.course.mydb.step import mydb
 from kvlab.course.mydb.task import EARLIER
+from kvlab.course.runner.design_checker import DesignChecker
+from kvlab.course.runner.job import CheckOptions
+from kvlab.explain.counterexample import NoteKind
 from tests.mydb.stuck import first_failure, replaced
 from tests.mydb.student_files import STUDENTS, steps_of
 
@@ -34,6 +37,27 @@ def test_student_with_names_and_no_clock_has_the_function_of_the_tip(student, na
     tip = mydb(6).milestone(name).tips[-1]
     files = {milestone: after for milestone, _, after in steps_of(student)}
     assert tip.partition("```python")[2].partition("```")[0] in files[name]
+
+
+@pytest.mark.parametrize("name", [tuple, list])
+def test_functions_of_the_tips_take_a_name_as_a_tuple_or_a_list(name):
+    tips = {}
+    for milestone in ("answers_with_a_clock", "keeps_an_answer_small"):
+        exec(mydb(6).milestone(milestone).tips[-1].partition("```python")[2].partition("```")[0], tips)
+    dots = {("n1", 1), ("n1", 2), ("n1", 4)}
+    packed = tips["pack"]([*map(name, dots)])
+    assert (packed, tips["unpack"](packed)) == (({"n1": 2}, {("n1", 4)}), dots)
+
+
+@pytest.mark.long
+def test_report_that_counts_writes_has_no_note_about_bytes(tmp_path):
+    of, files = mydb(6), {milestone: before for milestone, before, _ in steps_of("dead_names")}
+    (piece := tmp_path / of.piece).write_text(files["answers_with_a_clock"], encoding="utf-8")
+    found = DesignChecker(of, piece, CheckOptions(run_all=False, restricted=False)).verdict()
+    report = found.first.failure.counterexample
+    assert report.headline.startswith("The answer has no vector clock")
+    assert report.calls
+    assert NoteKind.TRAFFIC not in [note.kind for note in report.notes]
 
 
 @pytest.mark.long
@@ -80,8 +104,8 @@ def test_file_that_fails_a_split_milestone_also_fails_the_released_one(name, rel
 @pytest.mark.parametrize(
     ("written_for", "edits", "failure"),
     [
-        ("answers_with_a_clock", {"dead, short(dead)": "dead"}, "The answer has no vector clock"),
-        ("answers_with_a_clock", {"clock.get(server, 0) + 1": "1"}, "from the answer's clock {'n1': 1, "),
+        ("answers_with_a_clock", {"dead, short(dead)": "dead"}, "60 writes that no clock counts: 60 "),
+        ("answers_with_a_clock", {"clock.get(server, 0) + 1": "1"}, "60 writes that the clock {'n1': 1, "),
         ("answers_with_a_clock", {"return clock,": "return {n: clock[n] + 1 for n in clock},"}, "too much"),
         ("answers_with_a_clock", {"short(dead)": "Own(short(dead))", "N, R, W =": OWN + "N, R, W ="}, None),
         (

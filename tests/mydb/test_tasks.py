@@ -91,6 +91,13 @@ def test_chapter_6_explains_a_dot_before_our_lines_use_the_word():
     assert "**dot**" in next(text for text in texts if re.search(r"\bdots?\b", text))
 
 
+def test_each_milestone_that_speaks_of_dots_explains_the_word():
+    """A file may pass any milestone at once, and then its student never sees that one's notes."""
+    for one in mydb(6).milestones:
+        texts = [text for text in (one.api, *one.tips) if re.search(r"\bdots?\b", text)]
+        assert not texts or re.search(r"\*\*dots?\*\*", texts[0]), one.name
+
+
 def test_chapter_8_has_one_line_for_each_check():
     numbers = [line.partition(".")[0] for line in mydb(8).letter.splitlines() if line[:1].isdigit()]
     assert numbers == [str(number) for number in range(1, len(mydb(8).checks) + 1)]

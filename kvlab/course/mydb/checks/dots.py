@@ -21,8 +21,8 @@ from kvlab.messages import NodeId
 
 WRITES = 8
 """In each run of random customers. A longer one is hard to follow in a report."""
-WRITES_BEHIND_MAX = 6
-"""The writes that a right clock may lack: the newest, and one at each server if counts begin at 0."""
+WRITES_BEHIND_MAX = 5
+"""The writes of MANY_WRITES that a right clock may lack: one at each server, if counts begin at 0."""
 ONE_CART = "Ann opens her cart and changes it, again and again."
 
 
@@ -179,12 +179,16 @@ def answers_with_a_clock(harness: Harness) -> None:
 
 
 def _miscounted(clock: dict[str, int]) -> Measurement:
-    """Compare the sum of a clock with the writes before the last read of `_write_often`."""
-    missing = MANY_WRITES + 1 - sum(clock.values())
-    if missing < 0:
-        return Measurement(f"the answer's clock {clock} counts too much", -missing, 0, "writes")
-    what = f"missing from the answer's clock {clock}" if clock else "the answer has no vector clock. Missing"
-    return Measurement(what, missing, WRITES_BEHIND_MAX, "writes")
+    """Compare the sum of a clock with Ann's writes. `_write_often` has one more than the task names."""
+    counted = sum(clock.values())
+    if (extra := counted - (MANY_WRITES + 1)) > 0:
+        return Measurement(f"the answer's clock {clock} counts too much", extra, 0, "writes")
+    hers = f"Ann's {MANY_WRITES} writes"
+    if clock:
+        what = f"{hers} that the clock {clock} in the answer doesn't count"
+    else:
+        what = f"the answer has no vector clock (a dict from servers to counts). {hers} that no clock counts"
+    return Measurement(what, max(MANY_WRITES - counted, 0), WRITES_BEHIND_MAX, "writes")
 
 
 @rule_forbids(v.OverBudget)
