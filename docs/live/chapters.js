@@ -29,4 +29,4 @@ export const OPTIONAL_STEPS = Object.keys(ABOUT_OPTIONAL); // the finale's steps
 
 export const MYDB_STEPS = [...MYDB, ...OPTIONAL_STEPS]; // all files of the reader's database
 
-export const SPLIT_FROM = {"outlives_a_clock_jump": "keeps_both_writes", "replaces_a_value_after_a_read": "replaces_what_was_read", "takes_turns_at_one_server": "replaces_only_his_own_write", "keeps_an_answer_small": "keeps_one_cart_small", "answers_with_a_clock": "keeps_an_answer_small", "repairs_a_replaced_value": "keeps_earlier_promises"}; // from kvlab/course/mydb/registry.py
+export const SPLIT_FROM = {"outlives_a_clock_jump": "keeps_both_writes", "stores_both_writes": "keeps_both_writes", "replaces_a_value_after_a_read": "replaces_what_was_read", "takes_turns_at_one_server": "replaces_only_his_own_write", "keeps_an_answer_small": "keeps_one_cart_small", "answers_with_a_clock": "keeps_an_answer_small", "repairs_a_replaced_value": "keeps_earlier_promises"}; // from kvlab/course/mydb/registry.py

@@ -31,7 +31,7 @@ OF = mydb(6)
 NAMES = [milestone.name for milestone in OF.milestones]
 RULES = [milestone.rule for milestone in OF.milestones]
 after = partial(solution_text, 6)
-SLIP = after(6).replace("count <= context", "count < context")
+SLIP = after(7).replace("count <= context", "count < context")
 
 
 def at(number):
@@ -67,20 +67,20 @@ def kvlab(line):
 
 @pytest.mark.long
 def test_new_milestone_shows_its_task_until_the_code_changes(check):
-    verdict = check(after(4), at(3))
+    verdict = check(after(5), at(4))
     top, *rows = screen(verdict)
-    assert top.endswith(f"[#####{'.' * (len(NAMES) - 5)}] milestone 6 of {len(NAMES)} is next")
-    assert (rows[0], rows[2:5]) == (f"ok  {RULES[3]}", [f" 5  {RULES[4]}", "", f"Next: {RULES[5]}"])
+    assert top.endswith(f"[######{'.' * (len(NAMES) - 6)}] milestone 7 of {len(NAMES)} is next")
+    assert (rows[0], rows[2:5]) == (f"ok  {RULES[4]}", [f" 6  {RULES[5]}", "", f"Next: {RULES[6]}"])
     assert all(words in " ".join(rows) for words in ("then eggs at n4", "`context`", "So far: A customer"))
     assert "The situation: Ann" in " ".join(rows)
-    assert verdict.progress.checkpoint == replace(at(5), skipped=(NAMES[4],))
-    assert screen(check(f"{after(4)}# a comment\n", verdict.progress.checkpoint)) == [top, *rows]
+    assert verdict.progress.checkpoint == replace(at(6), skipped=(NAMES[5],))
+    assert screen(check(f"{after(5)}# a comment\n", verdict.progress.checkpoint)) == [top, *rows]
 
-    verdict = check(SLIP, at(5))
+    verdict = check(SLIP, at(6))
     top, headline, rule, *rows = screen(verdict)
-    assert (top.endswith("fails"), headline[:10], rule) == (True, "A customer", f"Rule: {RULES[5]}")
+    assert (top.endswith("fails"), headline[:10], rule) == (True, "A customer", f"Rule: {RULES[6]}")
     assert any("count < context" in row for row in rows)
-    assert verdict.progress.checkpoint == at(5)
+    assert verdict.progress.checkpoint == at(6)
 
 
 @pytest.mark.long
@@ -89,18 +89,18 @@ def test_milestone_that_fails_again_keeps_the_readers_place_and_the_checkpoint(c
     top, *rows = screen(verdict)
     place, broken = (
         f"You are still at milestone 13: {RULES[12]}",
-        "Milestone 6 has passed before, and fails now",
+        "Milestone 7 has passed before, and fails now",
     )
-    assert "[#####x++++++." in top
+    assert "[######x+++++." in top
     assert " ".join(rows).startswith(f"{place} {broken}. ")
-    assert f"{place} {broken}: {RULES[5]}" in " ".join(screen(verdict, whole=True))
+    assert f"{place} {broken}: {RULES[6]}" in " ".join(screen(verdict, whole=True))
     assert milestone_view(verdict, SLIP)["said"].endswith(
         "It has passed before. You are still at milestone 13"
     )
-    assert "".join(sign for sign, _ in signs(verdict)).startswith("✓✓✓✓✓✗••••••●○")
+    assert "".join(sign for sign, _ in signs(verdict)).startswith("✓✓✓✓✓✓✗•••••●○")
     assert verdict.progress.checkpoint == at(12)
     tasks = milestone_text.tasks_beside_report(verdict)
-    assert [one for _, one in tasks] == [replace(OF.milestones[5], api=""), OF.milestones[12]]
+    assert [one for _, one in tasks] == [replace(OF.milestones[6], api=""), OF.milestones[12]]
 
 
 @pytest.mark.long
@@ -117,7 +117,7 @@ def test_tips_for_a_milestone_that_fails_again_are_the_changes_and_those_of_the_
 @pytest.mark.long
 def test_finished_file_that_breaks_has_no_place_and_only_its_changes_as_a_tip(check):
     verdict = check(SLIP, at(len(NAMES)))
-    assert screen(verdict)[1] == "Milestone 6 has passed before, and fails now."
+    assert screen(verdict)[1] == "Milestone 7 has passed before, and fails now."
     assert milestone_view(verdict, SLIP)["said"].endswith("It has passed before")
     hints, milestone, changes = tips_for(verdict, SLIP)
     assert (hints, milestone, "" in changes.diff) == ([], None, True)
@@ -244,10 +244,10 @@ def test_broken_earlier_promise_is_no_task(check):
 
 @pytest.mark.long
 def test_page_marks_the_lines_since_the_checkpoint_and_no_square_fails_before_it_is_begun(check):
-    text = after(3).replace("values())[0]", "values())[1]\n")
-    begun, new = (milestone_view(check(one, at(3)), one) for one in (text, after(3)))
+    text = after(4).replace("values())[0]", "values())[1]\n")
+    begun, new = (milestone_view(check(one, at(4)), one) for one in (text, after(4)))
     assert [text.splitlines()[line - 1][-3:] for line in begun["milestone"]["changed"]] == ["[1]"]
-    assert [view["checks"][3]["outcome"] for view in (begun, new)] == ["failed", "to do"]
+    assert [view["checks"][4]["outcome"] for view in (begun, new)] == ["failed", "to do"]
 
 
 def test_crash_ends_its_sentence_before_the_situation(check):
@@ -312,12 +312,12 @@ def test_cache_that_cannot_be_written_stops_nothing(mine):
 
 @pytest.mark.processes
 def test_json_lists_the_milestones_in_order_and_the_checks_as_before(mine):
-    mine.piece(OF).write_text(after(3))
+    mine.piece(OF).write_text(after(4))
     found = json.loads(kvlab("check mydb-6 --json"))
     listed = [(one["name"], one["check"]) for one in found["milestones"]]
     assert listed == [(one.name, one.check) for one in OF.milestones]
-    outcomes = [one["outcome"] for one in found["milestones"][:6]]
-    assert outcomes == ["passed", "passed", "passed", "failed", "not tried", "failed"]
+    outcomes = [one["outcome"] for one in found["milestones"][:7]]
+    assert outcomes == ["passed", "passed", "passed", "passed", "failed", "not tried", "failed"]
     checks = [(one["name"], one["rule"]) for one in found["checks"]]
     assert checks == [(one.name, one.rule) for one in OF.checks]
     assert "checkpoint" not in found
@@ -395,16 +395,22 @@ def test_hint_never_tells_you_to_undo_a_later_milestone(mine):
 
 
 def test_tips_that_were_seen_of_a_check_stay_seen_in_its_milestones(mine):
-    first, _, of_another_check, _, _, sixth, *_ = OF.milestones
+    first, _, of_another_check, _, _, _, later, *_ = OF.milestones
     mine.note(OF.key, "hint", f"{first.check}=1")
     mine.note_hints(OF.key, 2, first)
-    assert [mine.hints_seen(OF.key, one) for one in (first, of_another_check, sixth)] == [2, 0, 1]
+    assert [mine.hints_seen(OF.key, one) for one in (first, of_another_check, later)] == [2, 0, 1]
 
 
 @pytest.mark.parametrize("released", ["keeps_one_cart_small", "keeps_an_answer_small"])
 def test_milestone_that_was_split_twice_has_the_tips_of_either_release(mine, released):
     mine.note(OF.key, "hint", f"{released}=2")
     assert mine.hints_seen(OF.key, OF.milestone("answers_with_a_clock")) == 2
+
+
+def test_both_halves_of_a_split_milestone_have_its_tips(mine):
+    mine.note(OF.key, "hint", "keeps_both_writes=2")
+    halves = OF.milestone("stores_both_writes"), OF.milestone("keeps_both_writes")
+    assert [mine.hints_seen(OF.key, half) for half in halves] == [2, 2]
 
 
 @pytest.mark.processes

@@ -24,7 +24,7 @@ MISTAKES = {
     3: Mistake({"#{i}": ""}, "shares_fairly", "fullest server's share"),
     4: Mistake({"need=N": "need=2"}, "confirms_three_copies", "ok, but 'milk' is only on"),
     5: Mistake({"3, 2, 2": "3, 2, 1"}, "confirms_two_copies", "ok, but 'milk' is only on"),
-    6: Mistake({"(self.me, count)": '("all", count)'}, "keeps_both_writes", "has 'bread' in store"),
+    6: Mistake({"(self.me, count)": '("all", count)'}, "stores_both_writes", "has 'bread' in store"),
     7: Mistake({"beat > self": "beat >= self"}, "notices_one_death", "believes that n1 is alive"),
     8: Mistake({"servers[:N]": "servers[:2]"}, "writes_to_stand_ins", "finds no 'bread'"),
     9: Mistake({"key, siblings)": "key, key)"}, "repairs_an_old_copy", "has 'milk' in store"),

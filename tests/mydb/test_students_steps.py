@@ -61,17 +61,18 @@ def test_report_that_counts_writes_has_no_note_about_bytes(tmp_path):
 
 
 @pytest.mark.long
-def test_lines_of_the_last_tip_fit_a_file_that_has_only_what_the_milestones_asked_for(tmp_path):
-    """The student has solved the two milestones before without our lines, and now pastes these."""
-    name = "keeps_both_writes"
-    before = {milestone: before for milestone, before, _ in steps_of("dead_names")}[name]
+@pytest.mark.parametrize("name", ["stores_both_writes", "keeps_both_writes"])
+def test_lines_of_the_last_tip_fit_a_file_that_has_only_what_the_milestones_asked_for(name, tmp_path):
+    """The student has solved the milestones before without our lines, and now pastes these."""
+    before = {milestone: before for milestone, before, _ in steps_of("rows_and_lists")}[name]
     diff = mydb(6).milestone_hints(name)[-1].text.split("```")[1].splitlines()[1:]
     rows = [row[1:] for row in diff if not row.startswith("-")]
     constants = [row for row in rows if not row.startswith(" ")]
-    methods = [
-        row for row in rows if row.startswith(" ")
-    ]  # at the end of the class, they replace the old ones
-    assert first_failure(6, "\n".join([*constants, before, *methods]), tmp_path) == "unites_two_copies"
+    methods = [row for row in rows if row.startswith(" ")]  # at the class's end, they replace the old ones
+    names = [milestone.name for milestone in mydb(6).milestones]
+    assert (
+        first_failure(6, "\n".join([*constants, before, *methods]), tmp_path) == names[names.index(name) + 1]
+    )
 
 
 def test_task_and_tips_name_put_where_its_context_must_cover_an_older_write():
@@ -86,6 +87,7 @@ def test_task_and_tips_name_put_where_its_context_must_cover_an_older_write():
 @pytest.mark.parametrize(
     ("name", "released"),
     [
+        ("stores_both_writes", "keeps_both_writes"),
         ("answers_with_a_clock", "keeps_an_answer_small"),
         ("keeps_an_answer_small", "keeps_one_cart_small"),
         ("repairs_a_replaced_value", EARLIER),

@@ -66,9 +66,9 @@ WITH_DOTS = {
     "NOTHING = {}": "NOTHING = ({}, [])",
     "clock = dict(context or {})": "count = self.disk['count', key] = self.disk.get(('count', key), 0) + 1",
     "[self.me] = clock.get(self.me, 0) + 1": " = joined(context or NOTHING, ({}, [(self.me, count)]))",
-    JOIN: our_join(16),
+    JOIN: our_join(17),
 }
-SMALL_AGAIN = WITH_DOTS | {JOIN: our_join(21)}
+SMALL_AGAIN = WITH_DOTS | {JOIN: our_join(22)}
 
 
 @pytest.mark.parametrize(
@@ -80,7 +80,7 @@ def test_tips_lead_from_plain_clocks_to_the_end_without_a_new_design(edits, mile
 
 
 def test_timestamp_in_place_of_a_count_fails_at_the_clock_jump(tmp_path):
-    text = replaced(solution_text(6, 14), {'self.disk.get(("count", key), 0) + 1': "int(self.now())"})
+    text = replaced(solution_text(6, 15), {'self.disk.get(("count", key), 0) + 1': "int(self.now())"})
     failed = [one.milestone for one in milestone_results(6, text, tmp_path) if not one.passed]
     assert failed[0] == "outlives_a_clock_jump"
     assert "ignores_the_time" in failed  # which is older, and in the same check. So the grade is as it was
@@ -89,8 +89,8 @@ def test_timestamp_in_place_of_a_count_fails_at_the_clock_jump(tmp_path):
 @pytest.mark.parametrize(
     ("edits", "milestone"),
     [
-        ({"newest(self.disk.get(key, []) + versions)": "versions"}, "keeps_both_writes"),
-        ({"dict(context or {})": "dict((await self.get(key))[1])"}, "keeps_both_writes"),
+        ({"newest(self.disk.get(key, []) + versions)": "versions"}, "stores_both_writes"),
+        ({"dict(context or {})": "dict((await self.get(key))[1])"}, "stores_both_writes"),
         ({"sum(answers.values(), [])": "max(answers.values(), key=len)"}, "unites_two_copies"),
         ({"for node in answers:": "for node in []:"}, "repairs_both_copies"),
         ({"joined(a, b) == a": "joined(a, b) == a and a.keys() == b.keys()"}, "replaces_her_own_write"),
@@ -111,7 +111,7 @@ def test_wrong_idea_first_fails_at_the_milestone_about_it(edits, milestone, tmp_
 
 def test_context_that_drops_its_oldest_dots_brings_an_old_value_back(tmp_path):
     last_twelve = "[*dict.fromkeys(dots_a + dots_b)][-12:]"
-    text = replaced(solution_text(6, 16), {"sorted({*dots_a, *dots_b})": last_twelve})
+    text = replaced(solution_text(6, 17), {"sorted({*dots_a, *dots_b})": last_twelve})
     assert first_failure(6, text, tmp_path) == "forgets_no_old_write"
 
 
@@ -122,7 +122,7 @@ def test_context_that_only_a_read_shortens_fails_if_ann_never_reads(tmp_path):
 
 def test_worked_examples_fit_our_file_with_plain_clocks(monkeypatch):
     names = {}
-    exec(solution_text(6, 14), names)
+    exec(solution_text(6, 15), names)
     monkeypatch.setitem(sys.modules, "mydb_6", SimpleNamespace(**names))
     given = runpy.run_path(str(mydb(6).path.with_name("test_mydb_6.py")))
     assert len(given["EXAMPLES"]) == 3

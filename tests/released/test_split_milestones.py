@@ -1,4 +1,4 @@
-"""Work on chapter 6 from 6b2333b8, which had 22 milestones there. Three of them have been split since."""
+"""Work on chapter 6 from 6b2333b8, which had 22 milestones there. Some of them have been split since."""
 
 import json
 import re

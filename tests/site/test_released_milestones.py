@@ -21,6 +21,6 @@ def test_place_and_tips_stay_in_a_milestone_that_has_been_split(page):
     open_page(page, "exercises/?chapter=mydb-6")
     expect(page.locator(".kv-current")).to_contain_text(milestone.rule)
     button(page, "Check").click()
-    says(page, "Milestone 7 of 28 is next")
+    says(page, "Milestone 8 of 29 is next")
     expect(page.locator(".kv-hints")).to_contain_text("Make the context from the names")  # the second tip
     expect(page.locator(".kv-hints")).not_to_contain_text("Our lines")

@@ -71,6 +71,7 @@ SOLUTION_NAMES = ("chapter_0", *(step.solution for step in STEPS))
 
 SPLIT_FROM = {
     "outlives_a_clock_jump": "keeps_both_writes",
+    "stores_both_writes": "keeps_both_writes",
     "replaces_a_value_after_a_read": "replaces_what_was_read",
     "takes_turns_at_one_server": "replaces_only_his_own_write",
     "keeps_an_answer_small": "keeps_one_cart_small",

@@ -46,15 +46,27 @@ def outlives_a_clock_jump(harness: Harness) -> None:
             run.expect_read(y, "bread")
 
 
+@rule_forbids(v.WrongCopy)
+def stores_both_writes(harness: Harness) -> None:
+    """Ask for the first half of the next milestone. So a file that passes that one passes this too."""
+    with harness.cluster() as run:
+        _write_at_two_servers(run)
+        run.get(run.places()[3], by="ann")  # the bad day replays this run, and must show what she finds
+
+
 @rule_forbids(v.WrongRead, v.WrongCopy)
 def keeps_both_writes(harness: Harness) -> None:
     with harness.cluster() as run:
-        a, b, c, x, _y = run.places()
-        run.say("Ann adds milk, and Ben adds bread at another server. Neither has seen the other's write.")
-        run.put("milk", a)
-        run.put("bread", b, by="ben")
-        run.expect_stored([a, b, c], "milk", "bread")
-        run.expect_read(x, "milk", "bread", by="ann")
+        _write_at_two_servers(run)
+        run.expect_read(run.places()[3], "milk", "bread", by="ann")
+
+
+def _write_at_two_servers(run: Run) -> None:
+    a, b, c, *_ = run.places()
+    run.say("Ann adds milk, and Ben adds bread at another server. Neither has seen the other's write.")
+    run.put("milk", a)
+    run.put("bread", b, by="ben")
+    run.expect_stored([a, b, c], "milk", "bread")
 
 
 @rule_forbids(v.WrongRead)
