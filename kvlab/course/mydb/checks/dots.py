@@ -183,11 +183,10 @@ def _miscounted(clock: dict[str, int]) -> Measurement:
     counted = sum(clock.values())
     if (extra := counted - (MANY_WRITES + 1)) > 0:
         return Measurement(f"the answer's clock {clock} counts too much", extra, 0, "writes")
-    hers = f"Ann's {MANY_WRITES} writes"
     if clock:
-        what = f"{hers} that the clock {clock} in the answer doesn't count"
+        what = f"the answer has the clock {clock}. It leaves out"
     else:
-        what = f"the answer has no vector clock (a dict from servers to counts). {hers} that no clock counts"
+        what = "the answer has no vector clock (a dict from servers to counts). Not counted"
     return Measurement(what, max(MANY_WRITES - counted, 0), WRITES_BEHIND_MAX, "writes")
 
 
@@ -211,7 +210,11 @@ def keeps_one_cart_small(harness: Harness) -> None:
 
 @rule_forbids(v.OverBudget)
 def keeps_two_carts_small(harness: Harness) -> None:
-    _compare_sizes(harness, "Ann changes her cart again and again, and Ben changes another one.", reads=False)
+    _compare_sizes(
+        harness,
+        "Ann changes her cart again and again, and never reads. Ben changes another one.",
+        reads=False,
+    )
 
 
 @rule_forbids(v.WrongRead)
