@@ -2,7 +2,7 @@
 
 A fault is ruled out if it has struck only servers that have nothing to do with the key, or if the servers
 had recovered from it before the missed write began. A wrong clock must also have been able to reverse the
-order of the two writes.
+order of the two writes. For a design, contacts.py rules out more.
 Invariant: when in doubt, a fault stays. A needless one excuses a wrong file, but a missing one accuses a
 right file.
 """
@@ -59,8 +59,9 @@ class CauseFinder(NamedTuple):
     writes: Sequence[Operation]
     recovery_ms: float
 
-    def causes(self, log: FaultLog) -> Causes:
-        ended_ms = dict(self._incidents(log))
+    def causes(self, log: FaultLog, idle: Set[Incident]) -> Causes:
+        """`idle` are the faults that have changed nothing at all."""
+        ended_ms = {incident: at_ms for incident, at_ms in self._incidents(log) if incident not in idle}
         lasting = {incident.fault for incident, at_ms in ended_ms.items() if at_ms == inf}
         past = [(at_ms, incident.fault) for incident, at_ms in ended_ms.items()]
         disks = [disk for disk in self.history.lost_disks if self._is_unrepaired(disk)]

@@ -10,6 +10,7 @@ from math import inf
 from kvlab.check.history import Operation
 from kvlab.config import ClusterConfig
 from kvlab.copies import Key
+from kvlab.monitor.contacts import Contacts
 from kvlab.monitor.contract import Contract
 from kvlab.monitor.fault_log import FaultLog, Incident
 from kvlab.monitor.key_history import KeyHistory
@@ -27,6 +28,7 @@ class Evidence:
         self.world, self.model, self._contract_for = world, model, contract_for
         self.keys: defaultdict[Key, KeyHistory] = defaultdict(KeyHistory)
         self.faults = FaultLog(model)
+        self.contacts = Contacts()
         self.is_real = world.kind == "process"
         self.shared_keys: set[Key] = set()
         """Those that a Redis client has written."""
@@ -50,6 +52,11 @@ class Evidence:
     def may_lack_events(self, write: Operation, read: Operation) -> bool:
         """Return whether a node may have stored the write before the read, but not reported that yet."""
         return self.is_real and read.end_ms <= write.end_ms + LATE_EVENTS_MS
+
+    def idle_faults(self) -> set[Incident]:
+        """Return the faults that have met no request and no message of a design."""
+        incidents = self.faults.ended_ms if self.model.is_design else ()
+        return {one for one in incidents if self.contacts.rule_out(one, is_real=self.is_real)}
 
     def note_held_messages(self) -> None:
         if isinstance(self.world, SimWorld):

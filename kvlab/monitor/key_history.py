@@ -57,13 +57,17 @@ class KeyHistory:
         """Whether a write is missing here that could explain any answer."""
         self.has_other_values = False
         """Whether a command has damaged a copy, or we have forgotten a failed write."""
+        self.has_own_values = False
+        """Whether a read has found a value that the design has made. Any later answer may be one, too."""
         self.has_expiry = False
         """Whether a write has had a time to live."""
         self.running: list[Begun] = []
         """The writes that have no answer yet."""
         self.reads = ReadOrder()
         self.overwrites: Overwrites | None = None
-        """None until a customer uses the key, and in a store that deals with concurrent writes itself."""
+        """None until a customer uses the key, and in a store that reports its overwrites itself."""
+        self.blind_delete: Operation | None = None
+        """The last delete without a context."""
         self.servers: set[NodeId] = set()
         """Those that have taken part in a request."""
         self.keepers: set[NodeId] = set()

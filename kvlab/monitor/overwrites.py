@@ -1,6 +1,6 @@
 """Overwrites: find the acknowledged write that another client has replaced without having seen it.
 
-That is a lost update. A store without contexts may do it, so no checker of `check/` objects.
+That is a lost update. A write without a context may do it, so no checker of `check/` objects.
 Nor does one if an earlier write without an ok wins over an acknowledged one.
 """
 

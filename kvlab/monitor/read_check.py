@@ -9,6 +9,7 @@ from typing import Literal, NamedTuple
 from kvlab.check.durability import is_stale
 from kvlab.check.history import Operation, Verdict, sources_of
 from kvlab.check.sessions import read_your_writes
+from kvlab.errors import Outcome
 from kvlab.facts.stale_replicas import copies_of
 from kvlab.monitor.anomalies import Anomaly, anomaly_of, may_be_revived
 from kvlab.monitor.evidence import Evidence
@@ -54,7 +55,7 @@ class ReadCheck:
         ended = history.writes() if self._world.stage.contexts else history.writes_since(read.found)
         self.writes = [*ended, *self._running]
         if not self._has_sources():
-            return self._wrong_value() or "unchecked"
+            return self._wrong_value() or self._note_own_value()
         finding = self._by_the_history()
         is_in_doubt = self._may_be_right(finding) if finding else self._may_be_wrong()
         if self._world.stage.contexts and self._world.config.resolve == "siblings":
@@ -71,7 +72,8 @@ class ReadCheck:
         evidence, history = self.evidence, self.history
         has_gaps = evidence.has_gaps or history.has_gaps or self.read.key in evidence.shared_keys
         merges_values = self._world.config.resolve not in ("siblings", "newest") and not self._is_current
-        return has_gaps or merges_values or (evidence.had_data and not history.acknowledged)
+        is_unwritten = evidence.had_data and not history.acknowledged
+        return has_gaps or merges_values or history.has_own_values or is_unwritten
 
     def _has_sources(self) -> bool:
         """Return whether each value in the answer has a write of its own, which hasn't expired."""
@@ -81,14 +83,23 @@ class ReadCheck:
         return all(len(sources_of(value, read, living)) >= count for value, count in counts)
 
     def _wrong_value(self) -> WrongValue | None:
-        """Return a value without a write, if we know all writes, and the store may not merge values."""
+        """Return a value without a write, if we know all writes. A store that may merge may make one up."""
         evidence, history, read = self.evidence, self.history, self.read
-        if history.has_other_values or evidence.contract.may_merge or not evidence.has_all_writes(read.key):
+        if history.has_other_values or not evidence.has_all_writes(read.key):
             return None
-        value = next((one for one in read.found if not sources_of(one, read, self.writes)), None)
-        if value is None:
-            return None
-        return WrongValue(value, next((one for one in reversed(history.failed) if one.value == value), None))
+        for value in self._unwritten_values():
+            failed = next((one for one in reversed(history.failed) if one.value == value), None)
+            if not evidence.contract.may_merge or (failed and failed.outcome is Outcome.FAILED):
+                return WrongValue(value, failed)
+        return None
+
+    def _note_own_value(self) -> Literal["unchecked"]:
+        if self.evidence.contract.may_merge and self._unwritten_values():
+            self.history.has_own_values = True
+        return "unchecked"
+
+    def _unwritten_values(self) -> list[bytes]:
+        return [value for value in self.read.found if not sources_of(value, self.read, self.writes)]
 
     # -- what the clients have seen ----------------------------------------------------------------
 
@@ -166,7 +177,7 @@ class ReadCheck:
 
         The checkers accept such an answer, because that write may take effect at any time.
         """
-        if self.history.overwrites is None or not self.history.unknown:
+        if self.history.overwrites is None or self._world.stage.contexts or not self.history.unknown:
             return []
         if self.evidence.is_linearizable and copies_of(self.evidence.model, self.read.key).version is None:
             return []
@@ -182,8 +193,12 @@ class ReadCheck:
 
     def _overwrite(self) -> Finding | None:
         """Return a lost update. A linearizable store has none: there, a later write may replace any other."""
-        overwrites = self.history.overwrites
+        overwrites, has_contexts = self.history.overwrites, self._world.stage.contexts
+        if has_contexts and self.read.found:  # there, only a delete without a context removes unseen values
+            return None
         found = overwrites and overwrites.found_by(self.read, self.evidence.model)
         if not found or self.evidence.is_linearizable:
             return None
-        return Finding(Anomaly(found.lost), (SIBLINGS,), "overwritten", found.by)
+        if has_contexts and found.by is not self.history.blind_delete:
+            return None
+        return Finding(Anomaly(found.lost), () if has_contexts else (SIBLINGS,), "overwritten", found.by)

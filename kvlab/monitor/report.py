@@ -14,9 +14,10 @@ from kvlab.monitor.contract import BY_FAULTS, TEMPORARY, Ruling, Situation, ruli
 from kvlab.monitor.evidence import Evidence
 from kvlab.monitor.fault_log import DATA_LOSS
 from kvlab.monitor.key_history import AcknowledgedWrite, BrokenPromise
+from kvlab.monitor.overwrites import DEFAULT_CLIENT
 from kvlab.monitor.read_check import Finding, ReadCheck, WrongValue
 from kvlab.monitor.read_order import client_of
-from kvlab.promises import LOST, Fault
+from kvlab.promises import LOST, OWN, Fault
 from kvlab.trace.events import PREVIEW, AnomalyFound
 from kvlab.trace.operation import TracedOperation
 
@@ -37,6 +38,12 @@ class Reporter:
             ruling = self._ruling_on_overwrite(finding, situation)
         else:
             ruling = self._ruling_on_miss(situation, finder)
+        if (
+            ruling.excuse == "no promise"
+            and finding.kind == "missed"
+            and self._has_left_session(read, missed)
+        ):
+            ruling = Ruling("no promise", OWN)
         is_missed = finding.kind == "missed" and revived is None and not situation.is_lost
         return AnomalyFound(
             self._world.at_ms(),
@@ -73,7 +80,8 @@ class Reporter:
 
     def _situation(self, finding: Finding, finder: CauseFinder, r: int | None) -> Situation:
         config, write = self._world.config, finder.history.details_of(finder.missed)
-        causes, recovered_ms = finder.causes(self._evidence.faults), self._world.at_ms() - finder.recovery_ms
+        causes = finder.causes(self._evidence.faults, self._evidence.idle_faults())
+        recovered_ms = self._world.at_ms() - finder.recovery_ms
         is_calm = not causes.ongoing and causes.last_ms < recovered_ms
         is_old = finder.missed.end_ms < recovered_ms
         is_lost = finding.kind == "overwritten"
@@ -153,6 +161,13 @@ class Reporter:
         if ruling.excuse in TEMPORARY and situation.is_lost and (erased := finder.lost_memories()):
             return self._ruling(replace(situation, faults=(*situation.faults, *erased)))
         return ruling
+
+    def _has_left_session(self, read: Operation, missed: Operation) -> bool:
+        """Return whether read-your-writes would cover this read, if its client had kept its coordinator."""
+        contract = self._evidence.contract
+        is_own = (client_of(read) or DEFAULT_CLIENT) == (client_of(missed) or DEFAULT_CLIENT)
+        is_promised = contract.has_sessions and contract.makes(OWN, self._world.config)
+        return is_promised and is_own and read.via != missed.via
 
     def _ruling(self, situation: Situation) -> Ruling:
         """Return the contract's ruling. Under a load, most anomalies have the situation of the one before."""

@@ -8,7 +8,7 @@ from kvlab import stages
 from kvlab.config import ClusterConfig
 from kvlab.monitor.contract import TEMPORARY
 from kvlab.monitor.fault_log import DATA_LOSS
-from kvlab.promises import Fault
+from kvlab.promises import OWN, Fault
 from kvlab.trace.events import WRONG_VALUES, AnomalyFound
 from kvlab.trace.tally import Tally
 
@@ -107,6 +107,10 @@ def verdict(anomaly: AnomalyFound, config: ClusterConfig) -> str:
             return f"{store} may do that {DURING.get(detail, 'during a fault')}."
         case "recovery":
             return f"{store} may take time to catch up."
+        case "no promise" if detail == OWN:
+            return "Read-your-writes only covers reads via the same server."
+        case "no promise" if anomaly.kind == "overwritten" and stage.contexts:
+            return "Without a context, a delete may do that."
         case "no promise" if anomaly.kind == "overwritten":
             return "That breaks no promise: only one write can win."
         case "no promise":

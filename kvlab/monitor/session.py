@@ -15,11 +15,11 @@ from kvlab.errors import NodeDown, Outcome
 from kvlab.messages import NodeId, OpId
 from kvlab.monitor import fault_log
 from kvlab.monitor.contract import Contract, declared_contract
-from kvlab.monitor.evidence import LATE_EVENTS_MS, Evidence
+from kvlab.monitor.evidence import Evidence
 from kvlab.monitor.fault_log import DATA_LOSS, TIMEOUT, Incident, at_server
 from kvlab.monitor.key_history import LostDisk
 from kvlab.monitor.overwrites import Overwrites
-from kvlab.monitor.read_check import ReadCheck, WrongValue
+from kvlab.monitor.read_check import Finding, ReadCheck, WrongValue
 from kvlab.monitor.report import Reporter
 from kvlab.monitor.wiped_disks import keys_on_disk
 from kvlab.promises import Fault
@@ -36,7 +36,9 @@ from kvlab.world.world import World
 
 TIMESTAMP_MS = 1.0
 """Writes that begin this close to each other may get the same timestamp. Then either may win."""
-WATCHED = fault_log.EVENTS | {e.OpStarted, e.Delivered, e.Stored, e.Hinted, e.Removed, e.EventsLost}
+VERDICT_WAIT_MS = 150.0
+"""Time that a verdict may wait for real nodes' events. After 200 ms, `--plain` has printed the answer."""
+WATCHED = fault_log.EVENTS | {e.OpStarted, e.Sent, e.Delivered, e.Stored, e.Hinted, e.Removed, e.EventsLost}
 
 
 class MonitoredSession(ScriptSession):
@@ -76,10 +78,8 @@ class MonitoredSession(ScriptSession):
         return step
 
     async def operate(self, command: Put | Get | Delete) -> Result:
-        stage = self.world.stage
-        may_overwrite = not (stage.contexts or stage.mirrored)  # stage 2 reports that itself
         result = await super().operate(command)
-        if may_overwrite:
+        if not self.world.stage.mirrored:  # stage 2 reports its overwrites itself
             history = self.evidence.keys[command.key]
             history.overwrites = history.overwrites or Overwrites()
             history.overwrites.note(self.history[-1], result.op)
@@ -110,6 +110,9 @@ class MonitoredSession(ScriptSession):
                 history.running.remove(begun)
         operation = self.history[-1]
         history.servers.add(result.via)
+        self.evidence.contacts.note_request(result.via)
+        if isinstance(command, Delete) and not seen.context and operation.perhaps_done:
+            history.blind_delete = operation
         if self.evidence.is_real:
             self._note_real(result, request)
         if not is_read:
@@ -121,23 +124,34 @@ class MonitoredSession(ScriptSession):
     async def _check(self, read: Operation, op: OpId, r: int | None) -> None:
         running = [self._recorded(begun, None) for begun in self.evidence.keys[read.key].running]
         check = ReadCheck(self.evidence, read, running)
-        result = check.run()
+        result, at_ms = check.run(), self.world.at_ms()
         if isinstance(result, WrongValue) and await self._is_shared_after_all(read.key):
+            result = "unchecked"
+        if isinstance(result, Finding) and await self._is_rewritten_meanwhile(read.key):
             result = "unchecked"
         if result == "unchecked":
             self._report_incomplete()
         elif result == "right":
-            self.world.tell(e.ReadChecked(self.world.at_ms(), NodeId(read.via), op))
+            self.world.tell(e.ReadChecked(at_ms, NodeId(read.via), op))
         elif isinstance(result, WrongValue):
-            self.world.tell(self._reporter.event_for_value(result, read, op))
+            self.world.tell(replace(self._reporter.event_for_value(result, read, op), at_ms=at_ms))
         else:
-            self.world.tell(self._reporter.event_for(result, check, op, r))
+            self.world.tell(replace(self._reporter.event_for(result, check, op, r), at_ms=at_ms))
 
     async def _is_shared_after_all(self, key: Key) -> bool:
         """Wait until real nodes have reported their last writes. Return whether a Redis client made one."""
         if self.evidence.is_real:
-            await asyncio.sleep(LATE_EVENTS_MS / 1000)
+            await asyncio.sleep(VERDICT_WAIT_MS / 1000)
         return key in self.evidence.shared_keys
+
+    async def _is_rewritten_meanwhile(self, key: Key) -> bool:
+        """Wait for real nodes' last messages before a fault is ruled out. Return whether a write came."""
+        if not (self.evidence.is_real and self.evidence.idle_faults()):
+            return False
+        history = self.evidence.keys[key]
+        before = history.writes(), history.running.copy()
+        await asyncio.sleep(VERDICT_WAIT_MS / 1000)
+        return before != (history.writes(), history.running)
 
     def _report_incomplete(self) -> None:
         if not self._is_incomplete:
@@ -169,7 +183,10 @@ class MonitoredSession(ScriptSession):
         """Follow the faults and each key's servers. Notice what Redis clients or an earlier run have done."""
         if type(event) not in WATCHED:
             return
-        if type(event) is e.Delivered:
+        if type(event) is e.Sent:
+            if self._model.is_design:
+                self.evidence.contacts.note_message(event.node, event.to)
+        elif type(event) is e.Delivered:
             if event.op and (operation := self._model.operations.get(event.op)) is not None:
                 self._note_delivery(event.node, operation)
         elif type(event) is e.OpStarted:
@@ -183,6 +200,8 @@ class MonitoredSession(ScriptSession):
             self.evidence.has_gaps = True
         else:
             self.evidence.faults.note_event(event)
+            if type(event) is e.NodeReady and self._model.is_design:
+                self.evidence.contacts.note_start(self.world.stage.file)
             if type(event) is e.NodeReady and not self.history:
                 self.evidence.had_data |= event.kept_keys > 0 or self._has_earlier_files()
             elif type(event) is e.NodeLeft and not event.handed_over:  # its copies go with it
@@ -205,6 +224,7 @@ class MonitoredSession(ScriptSession):
 
     def _note_start(self, event: e.OpStarted) -> None:
         is_read = event.kind == "get"
+        self.evidence.contacts.note_request(event.node)
         if self.evidence.is_real and not self._is_ours((event.key, is_read, event.value)):
             if is_read:
                 self._report_incomplete()

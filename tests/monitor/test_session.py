@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from kvlab.config import ClusterConfig
 from kvlab.design.loader import declared
 from kvlab.lab.captions.anomalies import wrong_answer
+from kvlab.lab.captions.plain_text import Narrator
 from kvlab.lab.drawing.read_marks import read_mark
 from kvlab.lab.drivers.base import Run
 from kvlab.monitor.fault_log import FaultLog, Incident
@@ -554,6 +555,149 @@ def wiped(node):
 def test_a_wipe_only_excuses_a_file_if_the_disk_may_have_mattered(saves, lines, verdict, tmp_path):
     (path := tmp_path / "mine.py").write_text(f"{WRITES_TO_TWO}        {saves}\n")
     assert said(declared(path), *lines, "get a via n3").endswith(verdict)
+
+
+CACHES = """import kvlab
+
+class Mine(kvlab.Node):
+    survives = ["delay"]
+    async def put(self, key, value): await self.call("n1", self.keep, key, value)
+    async def keep(self, key, value): self.store[key] = value
+    async def look(self, key): return self.store.get(key)
+    async def get(self, key):
+        if key not in self.disk:
+            self.disk[key] = await self.call("n1", self.look, key)
+        return self.disk[key]
+"""
+CACHED = ("put k milk", "get k via n2", "put k eggs")
+RUNS = "    async def run(self): await self.sleep(60_000)\n"
+SPAWNS = "    def __init__(self): self.spawn(self.look, 'k')\n"
+RESTART = ("kill n5", "restart n5")
+
+
+def design(folder, text):
+    (path := folder / "mine.py").write_text(text)
+    return declared(path)
+
+
+@pytest.mark.parametrize(
+    ("more", "faults", "verdict"),
+    [
+        ("", RESTART, BROKEN),
+        ("", ("kill n5",), BROKEN),
+        ("", ("pause n5",), BROKEN),
+        ("", ("skew n5 +1h",), BROKEN),
+        ("", ("partition n5 | others",), BROKEN),
+        ("", ("put j tea via n3", "get j via n4", "partition n3 | n4 | others", "heal"), "after a cut."),
+        ("", ("partition n5 | others", "get j via n5"), "after a cut."),
+        ("", ("get j via n5", *RESTART), "after a restart."),
+        ("", ("kill n1", "restart n1"), "after a restart."),
+        (RUNS, RESTART, "after a restart."),
+        (SPAWNS, RESTART, "after a restart."),
+        (RUNS, ("partition n5 | others",), BROKEN),
+    ],
+)
+def test_a_fault_that_no_message_has_met_excuses_no_file(more, faults, verdict, tmp_path):
+    assert said(design(tmp_path, CACHES + more), *CACHED, *faults, "get k via n2").endswith(verdict)
+
+
+def test_a_dead_server_excuses_a_file_that_has_sent_it_a_message_in_vain(tmp_path):
+    stage = design(tmp_path, CACHES.replace("self.store[key] = value", "self.send('n5', self.look, key)"))
+    assert said(stage, "kill n5", "put k milk", "get k").endswith("with a dead server.")
+
+
+def test_a_cut_does_not_excuse_a_file_that_sends_nothing(tmp_path):
+    stage = design(
+        tmp_path, KEEPS_THE_FIRST.replace("await self.each(self.nodes, self.keep, key, value)", "...")
+    )
+    lines = ("put k milk", "partition n1 | others", "get k via n2", "get k")
+    assert said(stage, *lines).endswith("broke its promise of read-your-writes.")
+
+
+@pytest.mark.parametrize(
+    ("more", "is_late", "verdict"),
+    [("", False, BROKEN), ("", True, "after a cut."), (RUNS, False, "after a cut.")],
+    ids=["silent", "late", "background"],
+)
+def test_a_real_node_may_report_its_message_after_the_read(more, is_late, verdict, monkeypatch, tmp_path):
+    with Reader(design(tmp_path, CACHES + more)) as reader:
+        for line in (*CACHED, "partition n5 | others"):
+            reader.do(line)
+        evidence, loop = reader.run.session.evidence, reader.run.world.loop
+        monkeypatch.setattr(evidence, "is_real", True)
+        if is_late:
+            loop.call_at(loop.now + 0.1, reader.run.world.tell, e.Sent(0.0, "n1", "n1.0.9", "n5", "look", 1))
+        reader.do("get k via n2")
+        assert wrong_answer(reader.model, next(reversed(reader.model.operations.values()))).endswith(verdict)
+
+
+@pytest.mark.parametrize("text", [CACHES, ADDS_CAVIAR.format("linearizable")], ids=["old", "wrong"])
+def test_a_verdict_that_waits_for_real_nodes_is_in_time_for_plain_text(text, monkeypatch, tmp_path):
+    with Reader(design(tmp_path, text)) as reader:
+        run, narrator, lines = reader.run, Narrator(), []
+
+        def tick():
+            lines.extend(narrator.until(run.world.at_ms()))
+            run.world.loop.call_at(run.world.loop.now + 0.01, tick)
+
+        run.watchers.append(lambda event: lines.extend(narrator.take(reader.model, event)))
+        for line in (*CACHED, "partition n5 | others"):
+            reader.do(line)
+        monkeypatch.setattr(run.session.evidence, "is_real", True)
+        tick()
+        reader.do("get k via n2")
+        assert [*lines, *narrator.rest()][-1].endswith((BROKEN, "No fault excuses that."))
+
+
+@pytest.mark.parametrize(
+    ("promise", "reader", "verdict"),
+    [
+        ("read-your-writes", "", "Read-your-writes only covers reads via the same server."),
+        ("read-your-writes", "as ben", "Your file doesn't promise better."),
+        ("convergence", "", "Your file doesn't promise better."),
+    ],
+)
+def test_a_client_that_misses_its_write_on_another_server_hears_why(promise, reader, verdict, tmp_path):
+    stage = design(tmp_path, CACHES.replace('survives = ["delay"]', f"promises = [{promise!r}]"))
+    assert said(stage, *CACHED, f"get k via n2 {reader}").endswith(verdict)
+
+
+ADDS_UP = """import kvlab
+
+class Mine(kvlab.Node):
+    promises = ["read-your-writes"]
+    async def get(self, key): return self.store.get(key)
+    async def put(self, key, value):
+        self.store[key] = str(int(self.store.get(key, 0)) + int(value))
+        if value == "7":
+            raise kvlab.Failed("no")
+"""
+
+
+@pytest.mark.parametrize(
+    ("lines", "mark"),
+    [
+        (("put k 7",), "wrong value"),
+        (("put k 1", "put k 2", "get k", "put k -1"), "not checked"),
+        (("put k 1", "put k 2", "get k", "put k -3", "put k 7"), "not checked"),
+        (("put j 1", "put j 2", "get j", "put k 1"), "read"),
+    ],
+    ids=["failed", "equals an old write", "equals a failed write", "other key"],
+)
+def test_a_key_is_checked_until_a_read_finds_a_value_that_the_design_has_made(lines, mark, tmp_path):
+    assert read_mark(last_read(design(tmp_path, ADDS_UP), *lines, "get k")).words == mark
+
+
+@pytest.mark.parametrize("stage", [6, 9])
+def test_a_delete_without_a_context_overwrites_a_write_and_breaks_no_promise(stage):
+    sentence, tally = played(stage, MILK, "del cart:42 as ben", READ, READ)
+    assert sentence == (
+        "Ann gets nothing. Ann's [milk] got an ok, but Ben deleted it without seeing it. "
+        "Without a context, a delete may do that."
+    )
+    assert (count_texts(tally)["lost"], tally.broken) == ("1 lost (overwritten)", None)
+    assert last_read(stage, MILK, f"{READ} as ben", "del cart:42 as ben", READ).is_right
+    assert last_read(stage, MILK, "del cart:42", READ).is_right
 
 
 # -- files ---------------------------------------------------------------------------------------

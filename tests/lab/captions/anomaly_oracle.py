@@ -140,6 +140,11 @@ def has_no_write(f, text):
     return value_of(text) in f.end.values and all(one.start.value != value_of(text) for one in requests(f))
 
 
+def has_written_elsewhere(f):
+    own = [one.start for one in requests(f) if (one.start.client or "ann") == (f.start.client or "ann")]
+    return any(one.kind != "get" and one.node != f.start.node for one in own)
+
+
 def quorums_allow(f, r, w):
     chosen = {f.config.w, *(one.start.needs for one in requests(f) if one.start.kind != "get")}
     is_read_quorum = r is None or int(r) == (f.start.needs or f.config.r)
@@ -203,6 +208,8 @@ RULES = {
     r"No server has it in its store so far": lambda f: f.ever(e.AnomalyFound, excuse="recovery"),
     r"It's too early to say if that breaks a promise": lambda f: f.ever(e.AnomalyFound, is_lost=True),
     r"That breaks no promise: only one write can win": lambda f: not f.stage.contexts,
+    r"Without a context, a delete may do that": lambda f: f.stage.contexts and not f.end.values,
+    r"Read-your-writes only covers reads via the same server": has_written_elsewhere,
     r"A promise would need read-write-back=on": lambda f: not f.config.read_write_back,
     r"AP allows that": lambda f: f.stage.mirrored and f.config.choice == "ap",
     r"(?:R = (\d) with )?W = (\d) allows that": quorums_allow,
