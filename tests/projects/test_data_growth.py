@@ -123,6 +123,15 @@ def test_list_that_is_scanned_while_it_grows_ends_a_loop_without_an_await():
     assert cluster.runaways == [Growth(7, f"{said} Is it in an endless loop?")]
 
 
+@pytest.mark.parametrize(("is_in_place", "verdicts"), [(True, 0), (False, 1)])
+def test_list_that_is_copied_in_each_turn_counts_as_scanned(is_in_place, verdicts):
+    cluster, rows = Cluster(), []
+    for _ in range(15_000):
+        rows.append({})  # these can't be counted as repeats
+        cluster.meter.measure(rows, SITE._replace(is_in_place=is_in_place))
+    assert len(cluster.runaways) == verdicts
+
+
 def test_large_table_may_be_scanned_for_many_keys():
     table = appended(cluster := Cluster(), 14_000)
     for _ in range(20_000):
