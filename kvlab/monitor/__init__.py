@@ -7,6 +7,7 @@ Collect the evidence:
     key_history.py   the recent writes of one key, and its servers
     fault_log.py     the faults so far
     contacts.py      which nodes of a design have had a request or a message
+    source_words.py  what a design's source certainly doesn't use
     wiped_disks.py   the keys for which a design's disk had something
 
 Check a read:

@@ -123,7 +123,11 @@ class CauseFinder(NamedTuple):
         """Return whether this wrong clock can have made the read miss the write."""
         if self._may_use_timeouts(has_replicas=has_replicas):
             is_later = self.missed.outcome is Outcome.OK and log.began_ms[skew] > self.missed.end_ms
-            return not (is_later and self.was_never_stored())
+            # A design without a ring may keep its values elsewhere, where no event shows them.
+            uses_store = has_replicas or any(
+                one.values for one in copies_of(self.model, self.read.key).stored
+            )
+            return not (is_later and uses_store and self.was_never_stored())
         if not skew.touches(servers) or log.ended_ms[skew] + skew.size_ms < self.missed.start_ms:
             return False
         if any(write.mortal for write in self.writes):

@@ -6,27 +6,30 @@ Invariant: a message counts when it's sent, because the fault may be why it neve
 
 from __future__ import annotations
 
-import ast
-import sys
 from itertools import permutations
 from pathlib import Path
 
 from kvlab.messages import NodeId
 from kvlab.monitor.fault_log import Incident
+from kvlab.monitor.source_words import may_use
+from kvlab.promises import Fault
 
-OWN_TASKS = ("run", "spawn")
+OWN_TASKS = {"run", "spawn"}
 """The names with which a design starts a task without being asked."""
+CLOCKS = {"now", "time", "uuid", "logging"}
+"""The names with which a design can read the time of day."""
 
 
 class Contacts:
     def __init__(self) -> None:
         self._active: set[NodeId] = set()
         self._ways: set[tuple[NodeId, NodeId]] = set()
-        self._may_have_tasks = False
+        self._may_have_tasks = self._may_read_a_clock = False
 
     def note_start(self, file: str) -> None:
         """Note that a node has loaded this file. It may have changed since the last start."""
-        self._may_have_tasks = self._may_have_tasks or _may_start_tasks(Path(file))
+        self._may_have_tasks = self._may_have_tasks or may_use(Path(file), OWN_TASKS)
+        self._may_read_a_clock = self._may_read_a_clock or may_use(Path(file), CLOCKS)
 
     def note_request(self, coordinator: NodeId) -> None:
         self._active.add(coordinator)
@@ -37,6 +40,8 @@ class Contacts:
 
     def rule_out(self, incident: Incident, *, is_real: bool) -> bool:
         """Return whether the run would have been the same without this fault."""
+        if incident.fault == Fault.SKEW and not self._may_read_a_clock:
+            return True
         places = incident.places
         if not places or (is_real and self._may_have_tasks):  # a real node reports its tasks' messages late
             return False
@@ -44,25 +49,3 @@ class Contacts:
             return not self._may_have_tasks and self._active.isdisjoint(places[0])
         sides = permutations(map(frozenset, places), 2)
         return not any(sender in one and to in other for one, other in sides for sender, to in self._ways)
-
-
-def _may_start_tasks(path: Path) -> bool:
-    """Return whether the file has a name that starts a task, or imports code that may have one."""
-    try:
-        tree = ast.parse(path.read_bytes())
-    except (OSError, SyntaxError, ValueError):
-        return True
-    for node in ast.walk(tree):
-        match node:
-            case ast.Import(names=names) if not all(_is_known(one.name) for one in names):
-                return True
-            case ast.ImportFrom(module=module) if not _is_known(module or ""):
-                return True
-            case ast.AsyncFunctionDef(name=name) | ast.Attribute(attr=name) | ast.Name(id=name):
-                if name in OWN_TASKS:
-                    return True
-    return False
-
-
-def _is_known(module: str) -> bool:
-    return module == "kvlab" or module.partition(".")[0] in sys.stdlib_module_names

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections import Counter
 from collections.abc import Callable
+from pathlib import Path
 
 from msgspec.structs import replace
 
@@ -21,12 +22,14 @@ from kvlab.monitor.key_history import LostDisk
 from kvlab.monitor.overwrites import Overwrites
 from kvlab.monitor.read_check import Finding, ReadCheck, WrongValue
 from kvlab.monitor.report import Reporter
+from kvlab.monitor.source_words import strings_in
 from kvlab.monitor.wiped_disks import keys_on_disk
 from kvlab.promises import Fault
 from kvlab.script.client import NOTHING, Begun, SeenValues
 from kvlab.script.commands import Command, Delete, Get, Put, Restart, Rot
 from kvlab.script.session import ScriptSession
 from kvlab.script.step_result import Step
+from kvlab.text.script_words import to_bytes
 from kvlab.trace import events as e
 from kvlab.trace.cluster_state import Model
 from kvlab.trace.operation import TracedOperation
@@ -239,6 +242,8 @@ class MonitoredSession(ScriptSession):
         written = {
             key for key, one in self.evidence.keys.items() if one.acknowledged or one.unknown or one.running
         }
+        # A row such as `disk["count"]` may be about all keys, even if a client has a key of that name.
+        written -= {to_bytes(word) for word in strings_in(Path(self.world.stage.file))}
         dead = [name for name, node in self._model.nodes.items() if node.state == "down"]
         return {node: await keys_on_disk(self.world, node, written) for node in dead}
 

@@ -525,7 +525,7 @@ WRITES_TO_TWO = """import kvlab
 class Mine(kvlab.Node):
     promises = ["linearizable"]
     async def put(self, key, value):
-        await self.each(["n4", "n5"] if key == "b" else ["n1", "n2"], self.keep, key, value)
+        await self.each(["n4", "n5"] if "az" < key < "bz" else ["n1", "n2"], self.keep, key, value)
     async def get(self, key): return self.store.get(key)
     async def keep(self, key, value):
         self.store[key] = value
@@ -599,6 +599,74 @@ def design(folder, text):
 )
 def test_a_fault_that_no_message_has_met_excuses_no_file(more, faults, verdict, tmp_path):
     assert said(design(tmp_path, CACHES + more), *CACHED, *faults, "get k via n2").endswith(verdict)
+
+
+LEASES = """
+import kvlab
+
+class Leases(kvlab.Node):
+    promises, survives = ["linearizable"], ["delay"]
+    cached = (None, 0)
+
+    async def put(self, key, value):
+        await self.sleep(400)  # until each lease is over
+        await self.call("n1", self.keep, key, value)
+
+    async def keep(self, key, value):
+        self.disk[key] = value
+
+    async def get(self, key):
+        if CLOCK >= self.cached[1]:
+            self.cached = await self.call("n1", self.look, key), CLOCK + 300
+        return self.cached[0]
+
+    async def look(self, key):
+        return self.disk.get(key)
+"""
+
+
+@pytest.mark.parametrize(
+    ("clock", "verdict"),
+    [
+        ("self.now()", "with a wrong clock."),
+        ("getattr(self, 'now')()", "with a wrong clock."),
+        ("__import__('time').time() * 1000", "with a wrong clock."),
+        ("0", BROKEN),
+    ],
+)
+def test_a_later_skew_excuses_a_file_without_a_store_only_if_it_reads_a_clock(clock, verdict, tmp_path):
+    lines = ("put k milk", "get k via n2", "put k eggs", "wait 1s", "skew n2 -5s", "get k via n2")
+    assert said(design(tmp_path, LEASES.replace("CLOCK", clock)), *lines).endswith(verdict)
+
+
+SEQUENCER = """
+import kvlab
+
+class Sequencer(kvlab.Node):
+    promises, survives = ["linearizable"], ["restart"]
+
+    async def put(self, key, value):
+        await self.call("n2", self.keep, key, value, await self.call("n5", self.tick))
+
+    async def tick(self):
+        self.disk["count"] = self.disk.get("count", 0) + 1
+        return self.disk["count"]
+
+    async def keep(self, key, value, count):
+        if count > self.disk.get(key, 0):
+            self.disk[key], self.store[key] = count, value
+
+    async def get(self, key):
+        return await self.call("n2", self.look, key)
+
+    async def look(self, key):
+        return self.store.get(key)
+"""
+
+
+def test_a_wiped_row_counts_for_all_keys_even_if_a_client_uses_its_name(tmp_path):
+    lines = ("put k milk", "put count 1", "kill n5", "restart n5 empty", "put k eggs", "get k")
+    assert said(design(tmp_path, SEQUENCER), *lines).endswith("after a server lost its data.")
 
 
 def test_a_dead_server_excuses_a_file_that_has_sent_it_a_message_in_vain(tmp_path):
