@@ -56,7 +56,7 @@ STORIES = {
     "milk | bread | no cart | an error",
     "a_restart_between_writes": "Ann writes milk at n2. n2 restarts. Ben writes eggs at n2. What does n4 "
     "have in its `store` now? milk | eggs | eggs and milk | nothing",
-    "a_cut_cable": "The cable between n2 and n4 is cut. We wait 5 s. What does `alive` on "
+    "a_cut_cable": "The cable between n2 and n4 is cut. We wait 5 s. What does your method `alive` on "
     "n2 say about n4 now? alive | dead",
     "replicas_that_agree": "Ann writes milk at n2. We wait 5 s. We watch the network for the next 5 s. While "
     "we watch, does milk travel from one server to another? yes | no",
