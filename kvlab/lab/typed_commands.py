@@ -12,7 +12,7 @@ from kvlab.config_check import checked
 from kvlab.errors import KvlabError, UserError
 from kvlab.lab.drawing.format_values import counted
 from kvlab.lab.drivers.base import Driver
-from kvlab.lab.drivers.customers import with_one_ann
+from kvlab.lab.drivers.customers import as_default_client
 from kvlab.script.parse import ScriptError, changed_config, parse_line
 from kvlab.script.step_result import Step
 from kvlab.script.validate import Validator
@@ -91,7 +91,7 @@ async def do_line(
 async def _do_command(text: str, driver: Driver, say: Callable[[str], None], why_not: str) -> Step:
     command = parse_line(text)
     if stages.find(driver.config.stage).contexts and driver.config.chance != "named":
-        command = with_one_ann(command, driver.model, driver.client)
+        command = as_default_client(command, driver.model, driver.client)
     if why_not:
         raise UserError(f"{text} doesn't work now: {why_not}")
     if driver.in_past:  # a typo must not delete everything after this moment

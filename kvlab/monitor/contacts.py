@@ -11,7 +11,7 @@ from pathlib import Path
 
 from kvlab.messages import NodeId
 from kvlab.monitor.fault_log import Incident
-from kvlab.monitor.source_words import may_use
+from kvlab.monitor.source_words import may_use_any_of
 from kvlab.promises import Fault
 
 OWN_TASKS = {"run", "spawn"}
@@ -28,8 +28,8 @@ class Contacts:
 
     def note_start(self, file: str) -> None:
         """Note that a node has loaded this file. It may have changed since the last start."""
-        self._may_have_tasks = self._may_have_tasks or may_use(Path(file), OWN_TASKS)
-        self._may_read_a_clock = self._may_read_a_clock or may_use(Path(file), CLOCKS)
+        self._may_have_tasks = self._may_have_tasks or may_use_any_of(Path(file), OWN_TASKS)
+        self._may_read_a_clock = self._may_read_a_clock or may_use_any_of(Path(file), CLOCKS)
 
     def note_request(self, coordinator: NodeId) -> None:
         self._active.add(coordinator)

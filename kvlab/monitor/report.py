@@ -62,7 +62,7 @@ class Reporter:
             never_stored=is_missed and finder.was_never_stored() and self._is_reported(finder),
         )
 
-    def event_for_value(self, wrong: WrongValue, read: Operation, op: OpId) -> AnomalyFound:
+    def event_for_wrong_value(self, wrong: WrongValue, read: Operation, op: OpId) -> AnomalyFound:
         """Return the event for the read `op`. No fault and no setting excuses such a value."""
         return AnomalyFound(
             self._world.at_ms(),

@@ -137,7 +137,7 @@ class MonitoredSession(ScriptSession):
         elif result == "right":
             self.world.tell(e.ReadChecked(at_ms, NodeId(read.via), op))
         elif isinstance(result, WrongValue):
-            self.world.tell(replace(self._reporter.event_for_value(result, read, op), at_ms=at_ms))
+            self.world.tell(replace(self._reporter.event_for_wrong_value(result, read, op), at_ms=at_ms))
         else:
             self.world.tell(replace(self._reporter.event_for(result, check, op, r), at_ms=at_ms))
 

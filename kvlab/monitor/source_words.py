@@ -8,7 +8,7 @@ from collections.abc import Iterator, Set
 from pathlib import Path
 
 
-def may_use(path: Path, words: Set[str]) -> bool:
+def may_use_any_of(path: Path, words: Set[str]) -> bool:
     """Return whether the file has one of these as a name or a string, or imports code that may have one."""
     if (nodes := _nodes_in(path)) is None:
         return True

@@ -30,7 +30,7 @@ def running(model: Model) -> list[NodeId]:
     return [name for name, node in model.nodes.items() if node.state == "up"]
 
 
-def with_one_ann(command: Command, model: Model, client: Client | None) -> Command:
+def as_default_client(command: Command, model: Model, client: Client | None) -> Command:
     """Give each request that the lab calls Ann's the same context: with `as ann` or no name, at any node."""
     request = command.command if isinstance(command, Begin) else command
     if not isinstance(request, Put | Get | Delete) or (request.name or ANN).capitalize() != ANN:
