@@ -54,6 +54,8 @@ ARRIVED_MAX = 40
 SENT_MAX = 1000
 USED_MAX = 60
 LOAD_SAMPLES_MAX = 60_000 // e.SAMPLE_MS
+_PROBES = (e.Asked, e.Answered, e.ContextPassed)
+_MUTABLE = (TracedOperation, deque, Series, Tables, DesignState, Tally)
 
 
 class TracedNode(msgspec.Struct, frozen=True):
@@ -348,7 +350,7 @@ class Model:
             return
         if type(event) is e.AnsweredItself:
             operation.own_answers += (event,)
-        elif isinstance(event, e.Asked | e.Answered | e.ContextPassed):
+        elif isinstance(event, _PROBES):
             operation.probed = (*operation.probed, event)[:OPERATION_EVENTS_MAX]
         elif len(operation.events) < OPERATION_EVENTS_MAX:
             operation.events.append(event)
@@ -619,10 +621,11 @@ class Model:
 def _copied(value: Any) -> Any:
     """Copy everything that can change, at all levels. Share the rest, such as events."""
     if isinstance(value, dict):  # all of its values are of one type
-        deep = isinstance(next(iter(value.values()), None), dict | deque | TracedOperation)
-        return {key: _copied(one) for key, one in value.items()} if deep else value.copy()
-    can_change = isinstance(value, deque | TracedOperation | Series | Tables | DesignState | Tally)
-    return value.copy() if can_change else value
+        first = next(iter(value.values()), None)
+        if isinstance(first, _MUTABLE):
+            return {key: one.copy() for key, one in value.items()}
+        return {key: _copied(one) for key, one in value.items()} if isinstance(first, dict) else value.copy()
+    return value.copy() if isinstance(value, _MUTABLE) else value
 
 
 def summary_events(model: Model) -> Iterator[e.AnyEvent]:
