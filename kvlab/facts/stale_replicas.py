@@ -103,8 +103,14 @@ def replicas_of(model: Model, key: Key) -> tuple[NodeId, ...]:
     """Return the key's replicas, in order, or () if no ring and no design has named them."""
     if not stages.find(model.config.stage).ring:
         return model.placed.get(key, ())
-    ring = ring_of(model.ring)
-    return tuple(preference_list(ring, ring.slot(key), model.config.n))
+    return _replicas_on_ring(model.ring, key, model.config.n)
+
+
+@lru_cache(maxsize=KEYS_MAX)
+def _replicas_on_ring(spec: RingSpec, key: Key, n: int) -> tuple[NodeId, ...]:
+    """Return the key's preference list, from a cache: under a load, each stale read needs it."""
+    ring = ring_of(spec)
+    return tuple(preference_list(ring, ring.slot(key), n))
 
 
 def stand_ins_of(spec: RingSpec, key: Key, replicas: Sequence[NodeId]) -> tuple[NodeId, ...]:

@@ -135,12 +135,11 @@ class KeyHistory:
     def writes_since(self, found: tuple[bytes, ...]) -> list[Operation]:
         """Leave out the writes that ended before all of these values. Without siblings, they don't matter."""
         writes = [write.operation for write in self.acknowledged]
-        oldest = min(
-            (one for one in writes if one.value in found), key=lambda one: one.start_ms, default=None
-        )
-        if oldest is None or any(write.value in found for write in self.unknown):
-            return self.writes()
-        return [*(write for write in writes if not write.before(oldest)), *self.unknown]
+        starts_ms = [write.start_ms for write in writes if write.value in found]
+        if not starts_ms or any(write.value in found for write in self.unknown):
+            return writes + self.unknown
+        oldest_ms = min(starts_ms)
+        return [write for write in writes if write.end_ms >= oldest_ms] + self.unknown
 
     def details_of(self, write: Operation) -> AcknowledgedWrite:
         """A write without an ok has none."""
