@@ -106,7 +106,7 @@ def test_file_that_fails_a_split_milestone_also_fails_the_released_one(name, rel
 @pytest.mark.parametrize(
     ("written_for", "edits", "failure"),
     [
-        ("answers_with_a_clock", {"dead, short(dead)": "dead"}, "Not counted: 60 writes"),
+        ("answers_with_a_clock", {"dead, short(dead)": "dead"}, "counts). It leaves out: 60 writes"),
         ("answers_with_a_clock", {"clock.get(server, 0) + 1": "1"}, "'n5': 1}. It leaves out: 55 writes"),
         ("answers_with_a_clock", {"return clock,": "return {n: clock[n] + 1 for n in clock},"}, "too much"),
         ("answers_with_a_clock", {"short(dead)": "Own(short(dead))", "N, R, W =": OWN + "N, R, W ="}, None),

@@ -186,7 +186,7 @@ def _miscounted(clock: dict[str, int]) -> Measurement:
     if clock:
         what = f"the answer has the clock {clock}. It leaves out"
     else:
-        what = "the answer has no vector clock (a dict from servers to counts). Not counted"
+        what = "the answer has no vector clock (a dict from servers to counts). It leaves out"
     return Measurement(what, max(MANY_WRITES - counted, 0), WRITES_BEHIND_MAX, "writes")
 
 
