@@ -180,7 +180,7 @@ class GrowthMeter:
         size = self._runaway_bytes // CONTAINED_SHARE
         return self._cause_among(lambda history: history.keeps_doubling and history.largest_bytes >= size)
 
-    def huge(self) -> Growth | None:
+    def memory_hog(self) -> Growth | None:
         """Return a value that is large enough to be the reason why the memory is full."""
         return self._cause_among(lambda history: history.largest_bytes >= BLAMED_WORK_BYTES)
 

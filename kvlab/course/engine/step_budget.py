@@ -139,7 +139,7 @@ class Meter:
         """
         if self.error is not None:
             return
-        if growth := self.growth.runaway() or (self.growth.huge() if is_memory_full else None):
+        if growth := self.growth.runaway() or (self.growth.memory_hog() if is_memory_full else None):
             self._end_for_growth(growth)
 
     def _end_for_growth(self, growth: Growth) -> None:
