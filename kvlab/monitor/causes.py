@@ -2,7 +2,7 @@
 
 A fault is ruled out if it has struck only servers that have nothing to do with the key, or if the servers
 had recovered from it before the missed write began. A wrong clock must also have been able to reverse the
-order of the two writes. For a design, contacts.py rules out more.
+order of the two writes. For a design, node_activity.py rules out more.
 Invariant: when in doubt, a fault stays. A needless one excuses a wrong file, but a missing one accuses a
 right file.
 """

@@ -10,10 +10,10 @@ from math import inf
 from kvlab.check.history import Operation
 from kvlab.config import ClusterConfig
 from kvlab.copies import Key
-from kvlab.monitor.contacts import Contacts
 from kvlab.monitor.contract import Contract
 from kvlab.monitor.fault_log import FaultLog, Incident
 from kvlab.monitor.key_history import KeyHistory
+from kvlab.monitor.node_activity import NodeActivity
 from kvlab.promises import LINEAR, Fault
 from kvlab.trace.cluster_state import Model
 from kvlab.world.sim import SimWorld
@@ -28,7 +28,7 @@ class Evidence:
         self.world, self.model, self._contract_for = world, model, contract_for
         self.keys: defaultdict[Key, KeyHistory] = defaultdict(KeyHistory)
         self.faults = FaultLog(model)
-        self.contacts = Contacts()
+        self.activity = NodeActivity()
         self.is_real = world.kind == "process"
         self.shared_keys: set[Key] = set()
         """Those that a Redis client has written."""
@@ -56,7 +56,7 @@ class Evidence:
     def idle_faults(self) -> set[Incident]:
         """Return the faults that have met no request and no message of a design."""
         incidents = self.faults.ended_ms if self.model.is_design else ()
-        return {one for one in incidents if self.contacts.rule_out(one, is_real=self.is_real)}
+        return {one for one in incidents if self.activity.rule_out(one, is_real=self.is_real)}
 
     def note_held_messages(self) -> None:
         if isinstance(self.world, SimWorld):

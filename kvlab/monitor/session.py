@@ -15,14 +15,14 @@ from kvlab.copies import Key
 from kvlab.errors import NodeDown, Outcome
 from kvlab.messages import NodeId, OpId
 from kvlab.monitor import fault_log
+from kvlab.monitor.anomaly_reporter import AnomalyReporter
 from kvlab.monitor.contract import Contract, declared_contract
 from kvlab.monitor.evidence import Evidence
 from kvlab.monitor.fault_log import DATA_LOSS, TIMEOUT, Incident, at_server
 from kvlab.monitor.key_history import LostDisk
 from kvlab.monitor.overwrites import Overwrites
 from kvlab.monitor.read_check import Finding, ReadCheck, WrongValue
-from kvlab.monitor.report import Reporter
-from kvlab.monitor.source_words import strings_in
+from kvlab.monitor.source_scan import string_literals_in
 from kvlab.monitor.wiped_disks import keys_on_disk
 from kvlab.promises import Fault
 from kvlab.script.client import NOTHING, Begun, SeenValues
@@ -57,7 +57,7 @@ class MonitoredSession(ScriptSession):
     ) -> None:
         super().__init__(world, history_max=history_max)
         self.evidence = Evidence(world, model, contract_for)
-        self._model, self._reporter = model, Reporter(self.evidence)
+        self._model, self._reporter = model, AnomalyReporter(self.evidence)
         self._sent: Counter[tuple[Key, bool, bytes | None]] = Counter()  # but not yet reported by their node
         self._is_incomplete = False
         world.watch(self._watch, traffic=False)
@@ -113,7 +113,7 @@ class MonitoredSession(ScriptSession):
                 history.running.remove(begun)
         operation = self.history[-1]
         history.servers.add(result.via)
-        self.evidence.contacts.note_request(result.via)
+        self.evidence.activity.note_request(result.via)
         if isinstance(command, Delete) and not seen.context and operation.perhaps_done:
             history.blind_delete = operation
         if self.evidence.is_real:
@@ -188,7 +188,7 @@ class MonitoredSession(ScriptSession):
             return
         if type(event) is e.Sent:
             if self._model.is_design:
-                self.evidence.contacts.note_message(event.node, event.to)
+                self.evidence.activity.note_message(event.node, event.to)
         elif type(event) is e.Delivered:
             if event.op and (operation := self._model.operations.get(event.op)) is not None:
                 self._note_delivery(event.node, operation)
@@ -204,7 +204,7 @@ class MonitoredSession(ScriptSession):
         else:
             self.evidence.faults.note_event(event)
             if type(event) is e.NodeReady and self._model.is_design:
-                self.evidence.contacts.note_start(self.world.stage.file)
+                self.evidence.activity.note_start(self.world.stage.file)
             if type(event) is e.NodeReady and not self.history:
                 self.evidence.had_data |= event.kept_keys > 0 or self._has_earlier_files()
             elif type(event) is e.NodeLeft and not event.handed_over:  # its copies go with it
@@ -227,7 +227,7 @@ class MonitoredSession(ScriptSession):
 
     def _note_start(self, event: e.OpStarted) -> None:
         is_read = event.kind == "get"
-        self.evidence.contacts.note_request(event.node)
+        self.evidence.activity.note_request(event.node)
         if self.evidence.is_real and not self._is_ours((event.key, is_read, event.value)):
             if is_read:
                 self._report_incomplete()
@@ -243,7 +243,7 @@ class MonitoredSession(ScriptSession):
             key for key, one in self.evidence.keys.items() if one.acknowledged or one.unknown or one.running
         }
         # A row such as `disk["count"]` may be about all keys, even if a client has a key of that name.
-        written -= {to_bytes(word) for word in strings_in(Path(self.world.stage.file))}
+        written -= {to_bytes(word) for word in string_literals_in(Path(self.world.stage.file))}
         dead = [name for name, node in self._model.nodes.items() if node.state == "down"]
         return {node: await keys_on_disk(self.world, node, written) for node in dead}
 

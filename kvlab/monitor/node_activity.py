@@ -1,4 +1,4 @@
-"""Contacts: which nodes of a design have had anything to do. A fault anywhere else has changed nothing.
+"""NodeActivity: which nodes of a design have had anything to do. A fault anywhere else has changed nothing.
 
 A node only acts on a request, on a message, or in a task that it starts by itself.
 Invariant: a message counts when it's sent, because the fault may be why it never arrived.
@@ -11,7 +11,7 @@ from pathlib import Path
 
 from kvlab.messages import NodeId
 from kvlab.monitor.fault_log import Incident
-from kvlab.monitor.source_words import may_use_any_of
+from kvlab.monitor.source_scan import may_use_any_of
 from kvlab.promises import Fault
 
 OWN_TASKS = {"run", "spawn"}
@@ -20,7 +20,7 @@ CLOCKS = {"now", "time", "uuid", "logging"}
 """The names with which a design can read the time of day."""
 
 
-class Contacts:
+class NodeActivity:
     def __init__(self) -> None:
         self._active: set[NodeId] = set()
         self._ways: set[tuple[NodeId, NodeId]] = set()

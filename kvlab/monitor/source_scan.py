@@ -18,7 +18,7 @@ def may_use_any_of(path: Path, words: Set[str]) -> bool:
     return not words.isdisjoint({*modules, *map(_word_of, nodes)})
 
 
-def strings_in(path: Path) -> set[str]:
+def string_literals_in(path: Path) -> set[str]:
     """Return the file's string constants, or none if we can't read it."""
     constants = (node.value for node in _nodes_in(path) or () if isinstance(node, ast.Constant))
     return {one for one in constants if isinstance(one, str)}

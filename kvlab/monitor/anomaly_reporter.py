@@ -1,4 +1,4 @@
-"""Reporter: turn what a check has found into an event, with its cause and the contract's ruling."""
+"""AnomalyReporter: turn what a check has found into an event, with its cause and the contract's ruling."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from kvlab.trace.events import PREVIEW, AnomalyFound
 from kvlab.trace.operation import TracedOperation
 
 
-class Reporter:
+class AnomalyReporter:
     def __init__(self, evidence: Evidence) -> None:
         self._evidence, self._world, self._model = evidence, evidence.world, evidence.model
         self._last_ruling: tuple[Situation, Ruling] | None = None
