@@ -10,7 +10,6 @@ from kvlab.check.history import Operation
 from kvlab.errors import Outcome
 from kvlab.messages import NodeId, OpId
 from kvlab.monitor.contract import Ruling
-from kvlab.monitor.fault_log import DATA_LOSS
 from kvlab.monitor.overwrites import Overwrites
 from kvlab.monitor.read_order import ReadOrder
 from kvlab.script.client import Begun
@@ -35,7 +34,7 @@ class BrokenPromise(NamedTuple):
 
 @dataclass
 class LostDisk:
-    """A server has lost its copy of the key. `node` is "" if only a value or a hint was lost."""
+    """A server has lost its copy of the key. `node` is "" if only a value was damaged."""
 
     node: NodeId
     fault: str
@@ -110,8 +109,6 @@ class KeyHistory:
             for disk in self.lost_disks:
                 if disk.node == event.node:
                     disk.refilled_ms = min(disk.refilled_ms, event.at_ms)
-        elif event.what == "expired":
-            self.lose_disk(LostDisk(NodeId(""), DATA_LOSS, event.at_ms))
 
     def lose_disk(self, disk: LostDisk) -> None:
         self.lost_disks = [*self.lost_disks, disk][-WRITES_MAX:]
