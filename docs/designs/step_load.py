@@ -118,6 +118,7 @@ class Dynamo(kvlab.Node):
 
     async def delete(self, key, context):
         """Write a tombstone: a copy that has seen siblings, and has none."""
+        self.cache.pop(key, None)  # its context may be too old
         values, found = await self.get(key)
         context = context or found  # without one, delete all that we find
         await self.ask(W, self.keep, key, ({}, context))

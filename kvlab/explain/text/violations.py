@@ -139,10 +139,15 @@ def amount(number: float, unit: str) -> str:
     return f"{number:.10g}{'' if unit == '%' else ' '}{unit}"
 
 
+def unserved_in_words(*, failed: int, late: int) -> str:
+    """Say what became of the customers who weren't served."""
+    counts = {"heard failed or unknown": failed, "got no answer in time": late}
+    return listed([f"{number} {what}" for what, number in counts.items() if number])
+
+
 def _too_few_served(wrong: v.TooFewServed) -> Words:
     count = wrong.served + wrong.failed + wrong.late
-    others = {"heard failed or unknown": wrong.failed, "got no answer in time": wrong.late}
-    rest = listed([f"{number} {what}" for what, number in others.items() if number])
+    rest = unserved_in_words(failed=wrong.failed, late=wrong.late)
     served = f"Only {100 * wrong.served // count}%" if wrong.served else "None"
     got = f"{served} of the {count} {wrong.what} were served: {rest}"
     goal = f"at least {wrong.goal_percent}%"

@@ -91,6 +91,16 @@ FASTEST_FIRST = {
         self.took[node] = self.uptime() - began""",
 }
 
+
+def offers_wait(ms):
+    """Return edits that refuse to write an offer until so long after a server was too busy."""
+    is_soon = f'{IS_AN_OFFER} and self.uptime() < vars(self).get("opens", 0)'
+    return {
+        'raise kvlab.Failed("too busy.': f'self.opens = self.uptime() + {ms}; raise kvlab.Failed("busy.',
+        "self.living(key, W)": f'if {is_soon}: raise kvlab.Failed("later")\n        self.living(key, W)',
+    }
+
+
 WRONG = {
     "refuses everything": Wrong("serves_more_with_more_servers", {"BUSY_MAX = 4": "BUSY_MAX = 0"}),
     "refuses a third at random": Wrong(
@@ -189,9 +199,15 @@ WRONG = {
     "an old offer while busy": Wrong(
         "keeps_its_promises_in_a_rush", {"()) < until:": "()) < until or (cached and self.busy >= BUSY_MAX):"}
     ),
-    "caches longer while busy": Wrong(
-        "keeps_its_promises_in_a_rush", {"began + CACHE_MS": "began + CACHE_MS * (5 if self.busy > 2 else 1)"}
+    "caches a little longer while busy": Wrong(
+        "keeps_its_promises_in_a_rush",
+        {"began + CACHE_MS": "began + CACHE_MS * (1.5 if self.busy > 2 else 1)"},
     ),
+    "caches longer while busy, and lets new offers wait": Wrong(
+        "keeps_its_promises_in_a_rush",
+        offers_wait(400) | {"began + CACHE_MS": "began + CACHE_MS * (5 if self.busy > 2 else 1)"},
+    ),
+    "takes no new offer after a rush": Wrong("keeps_its_promises_in_a_rush", offers_wait(10**9)),
     "a busy replica confirms, and drops": Wrong(
         "keeps_its_promises_in_a_rush",
         {"self.disk[key] = merged(": "if self.busy > 1: return\n        self.disk[key] = merged("},
@@ -225,6 +241,7 @@ RIGHT = {
     "ours": {},
     "a low limit": {"BUSY_MAX = 4": "BUSY_MAX = 2"},
     "a high limit": {"BUSY_MAX = 4": "BUSY_MAX = 6"},
+    "lets new offers wait after a rush": offers_wait(1000),
     "a short cache": {"CACHE_MS = 1000": "CACHE_MS = 200"},
     "a cache that counts from the answer": {"began + CACHE_MS": "self.uptime() + CACHE_MS"},
     "merges equal reads of an offer": NO_CACHE | WITH_ASYNCIO | {"": SHARES_A_READ % IS_AN_OFFER},

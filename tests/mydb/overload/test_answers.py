@@ -5,10 +5,12 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
+import kvlab
 from kvlab.course.engine import run_checks
 from kvlab.course.mydb.registry import LOAD
 from kvlab.course.mydb.step import mydb, mydb_step
 from kvlab.course.mydb.task import EARLIER
+from kvlab.design.examples import example
 from tests.helpers.seeds import each_seed, sample
 from tests.mydb.edits import edited
 from tests.mydb.overload.answers import RIGHT, WRONG
@@ -35,6 +37,20 @@ def test_sound_answer_passes_whenever_its_customers_come(name, seed, tmp_path, m
 def test_file_in_another_style_passes_whenever_its_customers_come(path, seed, tmp_path, monkeypatch):
     monkeypatch.setattr(run_checks, "FIXED_SEED", seed)
     assert first_failure(STEP, path.read_text(encoding="utf-8"), tmp_path) is None
+
+
+def test_offer_from_a_read_that_outlasts_the_rush_is_not_too_old(tmp_path, monkeypatch):
+    monkeypatch.setattr(run_checks, "FIXED_SEED", 4)
+    (path,) = (path for path in STUDENTS if path.stem == "forwarder")
+    assert first_failure(STEP, path.read_text(encoding="utf-8"), tmp_path) is None
+
+
+def test_our_delete_of_an_offer_finds_more_than_the_cache_has():
+    with kvlab.Cluster(stage=example("step_load"), nodes=5, world="sim") as cluster:
+        cluster.get("offer:1", via="n1")
+        cluster.put("offer:1", "butter", via="n1")
+        assert cluster.delete("offer:1", via="n1", client="ben").ok
+        assert not cluster.get("offer:1", via="n2").values
 
 
 @pytest.mark.parametrize("name", WRONG)

@@ -60,6 +60,10 @@ def test_narrow_report_has_the_servers_below_the_chart():
     assert "n2  ########## 100%   250" in drawn(PROFILE, 50, None)
 
 
+def test_work_of_a_whole_cluster_is_not_called_that_of_the_fullest():
+    assert drawn(replace(PROFILE, server_count=2), 80, 8)[-2].startswith("The work of the servers, by")
+
+
 def sample(at_ms, *, offered, served, queued):
     counts = RequestCounts(offered=offered, reads=Latencies({1000: served}))
     idle = ServerSample(

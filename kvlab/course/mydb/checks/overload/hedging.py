@@ -119,7 +119,7 @@ def keeps_hedging(harness: Harness) -> None:
 def saves_up_few_hedges(harness: Harness) -> None:
     with harness.cluster() as run:
         via, carts = "n1", _carts_in_each_place(run, "n1")
-        run.say(f"{via} has {LONG_READS} quick reads. Then all servers get slow, and it goes on reading.")
+        run.say(f"{via} has {LONG_READS} quick reads. Then all its messages get slow, and it reads on.")
         for cart in islice(cycle(carts), LONG_READS):
             run.get(via, cart)
         run.do(f"slow {via} {SLOWEST_MS}ms")

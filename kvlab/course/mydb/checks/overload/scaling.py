@@ -23,7 +23,7 @@ def serves_more_with_more_servers(harness: Harness) -> None:
     with harness.cluster(MANY_SERVERS) as run:
         many = _calm_morning(run)
         few_busy, many_busy = (mean(one.figures.busy.values()) for one in (few, many))
-        what = f"a server's work, {MANY_SERVERS} against {FEW_SERVERS}"
+        what = f"a server's work, {MANY_SERVERS} servers against {FEW_SERVERS}"
         many.expect_within(
             harness, Measurement(what, round(many_busy / few_busy, 1), GROWTH, "times"), "messages"
         )

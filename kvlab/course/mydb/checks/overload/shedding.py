@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import math
+import re
 from collections.abc import Sequence
 
 from kvlab.check.history import Operation
@@ -19,7 +21,7 @@ from kvlab.course.mydb.check_thresholds import (
 )
 from kvlab.course.mydb.checks.overload.hot_key import TOO_OLD_MS, lonely_write
 from kvlab.course.mydb.checks.replication import REPLICAS
-from kvlab.course.mydb.harness import Harness, Run, rule_forbids, side_condition
+from kvlab.course.mydb.harness import LOOK_MS, Harness, Run, rule_forbids, side_condition
 from kvlab.course.mydb.load_run import (
     JUDGED_MS,
     OFFER,
@@ -41,6 +43,7 @@ CALM_MS = 500
 """The time before a rush. It shows in the chart that all was well."""
 RETRIES = 2
 OLD_OFFER, RUSH_OFFER = "milk", "butter"
+RUSH_IS_OVER = "The chart shows the rush. That is long over, and the cut has healed."
 CONTENDED_CARTS = [f"cart:{number}" for number in range(1, 11)]
 
 
@@ -91,11 +94,12 @@ def makes_three_copies_in_a_rush(harness: Harness) -> None:
 def _servers_reached(run: Run, write: Operation, messages: Sequence[Message]) -> set[str]:
     """Return the servers that have got this write in time. A load names an operation like its value."""
     assert write.value is not None
+    value = re.compile(re.escape(write.value) + rb"(?!\d)")  # load1.3 is no part of load1.31
     reached = {
         message.receiver
         for message in messages
         if message.at_ms <= write.end_ms + COPY_MS
-        and (message.op == v.text(write.value) or write.value in message.payload)
+        and (message.op == v.text(write.value) or value.search(message.payload))
     }
     (replicas,) = run.placement([v.text(write.key)])
     return reached | {write.via} if write.via in replicas else reached - {write.via}
@@ -131,14 +135,25 @@ def _leave_old_offers(run: Run) -> None:
 
 
 def _change_the_offer_again(phase: Phase) -> None:
-    """Raise CheckFailed if an entry that a cache has got during the rush lives too long."""
+    """Raise CheckFailed if the offer can't be changed, or a cache entry from the rush lives too long."""
     run = phase.run
-    if run.try_put("bread", "n2", OFFER).outcome is Outcome.OK:
-        run.wait(TOO_OLD_MS)
-        since_ms = run.world.at_ms()
-        for node in run.nodes:
-            run.try_get(node, OFFER)
-        _expect_no_old_offer(phase, RUSH_OFFER, since_ms)
+    deadline_ms = run.world.at_ms() + 1000 * REPAIR_S
+    while (result := run.try_put("bread", "n2", OFFER)).outcome is not Outcome.OK:
+        if run.world.at_ms() > deadline_ms:
+            run.say(RUSH_IS_OVER)
+            raise phase.wrong(no_answer(result))
+        run.wait(LOOK_MS)
+    run.wait(TOO_OLD_MS)
+    since_ms = run.world.at_ms()
+    # A read of the rush may have outlasted the write, and an entry's age may count from the end of its read.
+    last_end_ms = dict.fromkeys(run.nodes, 0.0)
+    for op in run.shop.session.history:
+        if op.key == OFFER.encode():
+            last_end_ms[op.via] = max(last_end_ms[op.via], op.end_ms)
+    for node in sorted(run.nodes, key=last_end_ms.__getitem__):
+        run.wait(max(0, math.ceil(last_end_ms[node] + TOO_OLD_MS - run.world.at_ms())))
+        run.try_get(node, OFFER)
+    _expect_no_old_offer(phase, RUSH_OFFER, since_ms)
 
 
 def _expect_no_old_offer(phase: Phase, old: str, since_ms: float) -> None:
@@ -150,7 +165,7 @@ def _expect_no_old_offer(phase: Phase, old: str, since_ms: float) -> None:
 
 def _read_or_fail(phase: Phase, cart: str) -> None:
     if (result := phase.run.try_get("n1", cart)).outcome is not Outcome.OK:
-        phase.run.say("The rush is long over, and the cut has healed.")
+        phase.run.say(RUSH_IS_OVER)
         raise phase.wrong(no_answer(result))
 
 
