@@ -141,7 +141,7 @@ function table(first, rows, width) {
   const header =
     text(6, 14, first.column, "kv-bold") +
     text(columns[0], 14, "Throughput", "kv-bold") +
-    text(columns[0], 31, "and share served", "kv-tiny kv-muted") +
+    text(columns[0], 31, "and % served", "kv-tiny kv-muted") +
     text(columns[1], 14, "Latency, ms", "kv-bold") +
     text(columns[1], 31, "p50 and p99", "kv-tiny kv-muted");
   const drawn = rows.map(({ label, frame, isCurrent }, row) => {
