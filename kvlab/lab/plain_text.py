@@ -20,13 +20,10 @@ from kvlab.lab.captions.plain_text import SETTLE_MS
 from kvlab.lab.captions.plain_text import Narrator as Narrator
 from kvlab.lab.captions.scene_caption import crowd
 from kvlab.lab.crash_report import crashed
-from kvlab.lab.drawing.format_values import short_ms
 from kvlab.lab.drivers.base import WorldDriver
 from kvlab.lab.drivers.simulated import BUDGET_S
-from kvlab.lab.experiment.facts import facts_of
-from kvlab.lab.screen.last_load import at_last_load, last_load_sentence
+from kvlab.lab.screen.last_load import at_last_load, last_load_report
 from kvlab.lab.tabs.build_view import view_of
-from kvlab.lab.tabs.view_model import View
 from kvlab.lab.terminal.signals import ending_signals
 from kvlab.lab.tours.run_step import Stepper, verb
 from kvlab.lab.tours.task_check import check_line
@@ -214,18 +211,11 @@ class _InText(Stepper):
         possible = await self._plain.run_line(line, result)
         if possible and verb(line) == "load":
             then = at_last_load(view_of(self.driver.model))
-            self._plain.print(crowd(self.driver.model) if then is None else _measured(then))
+            self._plain.print(crowd(self.driver.model) if then is None else last_load_report(then))
         return possible
 
     def show_wait(self, sentence: str) -> None:
         self._plain.print(sentence)
-
-
-def _measured(then: View) -> str:
-    """Say what the load tab would show."""
-    now = facts_of(then.model, then.now_ms).now
-    waits = "" if now.p99_ms is None else f", and p99 is {short_ms(now.p99_ms)}"
-    return f"{last_load_sentence(then)} {now.served:,.0f} a second are served{waits}."
 
 
 async def run_plain(plain: Plain) -> None:

@@ -18,7 +18,7 @@ from kvlab.lab.demo.step_result import Checkpoint
 from kvlab.lab.drivers.base import WorldDriver
 from kvlab.lab.picture.animation import Film
 from kvlab.lab.plain_text import Plain
-from kvlab.lab.screen.last_load import at_last_load, last_load_sentence
+from kvlab.lab.screen.last_load import at_last_load, last_load_report
 from kvlab.lab.tabs.build_view import view_of
 from kvlab.script.commands import Then
 from kvlab.script.parse import Line, Scenario
@@ -99,7 +99,7 @@ class PlainDemo(Plain):
             self.print(f"\n  {said}")
         has_run = presenter.phase == "done" and presenter.step.groups and self.driver.config.service_ms
         if has_run and (then := at_last_load(view_of(self.driver.model))) is not None:
-            self.print(f"\n  {last_load_sentence(then)}")
+            self.print(f"\n  {last_load_report(then)}")
         if presenter.phase == "done" and presenter.step.answer:
             self.print(f"\n  ANSWER: {presenter.step.answer}")
         if presenter.why_not_next():

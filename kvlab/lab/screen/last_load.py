@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from kvlab.lab.experiment.facts import recent_summary
+from kvlab.lab.drawing.format_values import short_ms
+from kvlab.lab.experiment.facts import facts_of, recent_summary
 from kvlab.lab.screen.load_captions import load_sentence
 from kvlab.lab.tabs.view_model import View
 
@@ -29,3 +30,10 @@ def last_load_sentence(then: View) -> str:
     summary = recent_summary(then.model, then.now_ms)
     assert summary is not None
     return f"Last measured: {summary.offered_rate:,.0f} a second. {load_sentence(then)}"
+
+
+def last_load_report(then: View) -> str:
+    """Describe the last load where no chart is shown: its sentence, the served requests, and their p99."""
+    now = facts_of(then.model, then.now_ms).now
+    waits = "" if now.p99_ms is None else f", and p99 is {short_ms(now.p99_ms)}"
+    return f"{last_load_sentence(then)} {now.served:,.0f} a second are served{waits}."

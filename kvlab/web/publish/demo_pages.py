@@ -25,7 +25,7 @@ from kvlab.lab.demo.state_machine import DemoStep, Presenter, steps_of
 from kvlab.lab.drawing.format_values import counted
 from kvlab.lab.drivers.base import Run
 from kvlab.lab.picture.animation import Film
-from kvlab.lab.screen.last_load import at_last_load, last_load_sentence
+from kvlab.lab.screen.last_load import at_last_load, last_load_report
 from kvlab.lab.tabs.build_view import view_of
 from kvlab.lab.tabs.event_rows import title
 from kvlab.lab.tabs.servers_panels import network
@@ -104,7 +104,7 @@ def minutes(seconds: float) -> str:
 def screen(view: View) -> Iterator[str]:
     """Say what the board of the demo shows, and what is below it."""
     if (then := at_last_load(view)) is not None:
-        yield f"**They see:** charts of throughput and latency. {last_load_sentence(then)}"
+        yield f"**They see:** charts of throughput and latency. {last_load_report(then)}"
         return
     if view.model.shown.what == "ring":
         yield f"**They see:** the ring. {ring_shown(Film(view.model), view.model.shown)}"
