@@ -18,7 +18,7 @@ import msgspec
 from kvlab import stages
 from kvlab.config import ClusterConfig
 from kvlab.errors import UserError
-from kvlab.script.commands import USAGE, At, Command, StartCluster, read_command
+from kvlab.script.commands import USAGE, At, Command, Load, StartCluster, read_command
 from kvlab.script.token_reader import Reader
 from kvlab.settings import SETTINGS, require_settings
 from kvlab.text.script_words import Misread, split
@@ -47,6 +47,11 @@ class Scenario(msgspec.Struct, frozen=True):
     @property
     def commands(self) -> tuple[Command, ...]:
         return tuple(line.command for line in self.lines)
+
+    @property
+    def timed_loads(self) -> list[Load]:
+        """Return the loads of the `at` lines. A check's run under load has some."""
+        return [one.command for one in self.commands if isinstance(one, At) and isinstance(one.command, Load)]
 
     def up_to_last_timeline(self) -> Scenario:
         """Return the scenario without the lines after its last `at`, which it must have."""

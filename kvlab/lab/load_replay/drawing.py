@@ -55,7 +55,9 @@ def facts_at(run: LoadRecording, place: int) -> LoadFacts:
     shown, count = _samples_at(run, place), len(run.samples)
     summary = summarize(shown)
     now = traffic_of(summary)
-    if place == count and run.found is not None:  # the report also counts the answers that came later
+    if place == count and run.found is not None:
+        # Hide the percentiles, because the report also counts the answers that came later.
+        # `is_idle` keeps the legend from calling a hidden p99 "not served".
         now = now._replace(p50_ms=None, p99_ms=None, is_idle=now.p99_ms is not None)
     longest = {
         server.node: max(one.queued for sample in shown for one in sample.servers if one.node == server.node)

@@ -13,7 +13,7 @@ from kvlab.errors import UserError
 from kvlab.explain.counterexample import Counterexample
 from kvlab.explain.load_profile import LoadProfile, profile_of
 from kvlab.lab.experiment.facts import Mark
-from kvlab.script.commands import At, Load, Say, ServiceTime, StartCluster
+from kvlab.script.commands import At, Load, Say, StartCluster
 from kvlab.script.load_meter import collecting_samples
 from kvlab.script.parse import Scenario, parse
 from kvlab.script.run import run_scenario
@@ -45,7 +45,7 @@ class LoadRecording(NamedTuple):
 
     @property
     def result(self) -> str:
-        return self.found.headline if self.found else f"Your file passes. {self.rule}"
+        return self.found.headline if self.found else f"This check passes. {self.rule}"
 
     def seconds(self, index: int) -> tuple[float, float]:
         """Return when a sample begins and ends, counted from the start of the load."""
@@ -57,9 +57,7 @@ def is_under_load(check: Check) -> bool:
     """Return whether the check's run has a load on servers with queues. A crash there has its lines."""
     if check.failure is not None:
         return check.failure.counterexample is not None and check.failure.counterexample.load is not None
-    return bool(check.scenario) and any(
-        isinstance(one, ServiceTime) for one in parse(check.scenario).commands
-    )
+    return bool(check.scenario and parse(check.scenario).timed_loads)
 
 
 def traceable(check: Check) -> Check:

@@ -15,8 +15,8 @@ from kvlab.course.engine.run_checks import cluster_of
 from kvlab.explain.text.violations import headline_for
 from kvlab.facts.bottleneck import FULL
 from kvlab.facts.load import LoadSummary, summarize
-from kvlab.script.commands import At, Load, StartCluster
-from kvlab.script.parse import Scenario, parse
+from kvlab.script.commands import StartCluster
+from kvlab.script.parse import parse
 from kvlab.script.run import run_scenario
 from kvlab.trace.events import SAMPLE_MS, AnyEvent, LoadSampled, NodeFault
 from kvlab.web.load_figure import DrawnQueue, LoadFrame
@@ -33,7 +33,7 @@ class LoadReplay(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def has_load(scenario: str) -> bool:
-    return bool(scenario and _loads_of(parse(scenario)))
+    return bool(scenario and parse(scenario).timed_loads)
 
 
 def replay(exercise: DesignExercise, file: Path, text: str) -> LoadReplay:
@@ -60,11 +60,7 @@ def replay(exercise: DesignExercise, file: Path, text: str) -> LoadReplay:
     # The last sample ends with the last customer. If it's very short, its rates are chance.
     samples = [sample for sample in samples if sample.at_ms - sample.since_ms >= SAMPLE_MS / 2]
     frames = [_frame_of(sample, samples[0].since_ms, is_over=sample is samples[-1]) for sample in samples]
-    return LoadReplay(frames=frames, patience_ms=_loads_of(scenario)[0].patience, problem=problem)
-
-
-def _loads_of(scenario: Scenario) -> list[Load]:
-    return [one.command for one in scenario.commands if isinstance(one, At) and isinstance(one.command, Load)]
+    return LoadReplay(frames=frames, patience_ms=scenario.timed_loads[0].patience, problem=problem)
 
 
 def _frame_of(sample: LoadSampled, began_ms: float, *, is_over: bool) -> LoadFrame:

@@ -67,7 +67,7 @@ def test_bad_day_ends_well_on_our_solution():
     check = checked(SOLUTION, STEP.bad_day)
     assert is_under_load(check)
     run = recorded(check, SOLUTION)
-    assert "Your file passes." in screen(run, len(run.samples))
+    assert "This check passes." in screen(run, len(run.samples))
 
 
 def test_other_code_or_another_run_is_refused(collapse):

@@ -5,7 +5,7 @@ import { button } from "../button.js";
 import { chart, drawWork } from "./load-chart.js";
 
 const SLOWDOWN = 2; // a check's load lasts only a few seconds
-const OLDER_REQUESTS = "Older requests also end in that time, so “served” can be more than “offered”.";
+const OLDER_REQUESTS = "“Served” counts answers as they arrive, also those for earlier customers.";
 const ANOTHER_WAY = "This time, the run went another way than in the check.";
 
 const isSame = (interval, frame) => interval.offered === frame.offered && interval.served === frame.served;
@@ -29,6 +29,7 @@ export class LoadRun {
   /** Only a run that has failed by its numbers has a `profile`. */
   constructor(profile, record) {
     Object.assign(this, { profile, record });
+    if (profile) this.news.textContent = OLDER_REQUESTS;
     const controls = element("div", "kv-load-controls", this.button, this.slider);
     const parts = [this.chart, controls, this.servers, this.said, this.news, profile && drawWork(profile)];
     this.element = element("div", "kv-load-run", ...parts);
