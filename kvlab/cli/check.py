@@ -43,8 +43,7 @@ from kvlab.text.wrapping import short_path, width, with_command
 NAME_MAX = 16
 TO_WATCH_A_LOAD = "Watch this run:"
 TO_THE_CHALLENGE = "How few servers do you need?"
-INTERRUPTED = 130
-"""The exit code after Ctrl-C."""
+EXIT_INTERRUPTED = 130
 
 
 def _short(name: str) -> str:
@@ -215,7 +214,7 @@ def _challenge(of: Exercise, passed: Verdict, *, as_json: bool) -> int:
     result, is_interrupted = run_challenge(of, passed, quiet=as_json)
     if as_json:
         click.echo(verdict_json.as_json(replace(passed, challenge=result)))
-    return INTERRUPTED if is_interrupted else 0
+    return EXIT_INTERRUPTED if is_interrupted else 0
 
 
 def _text_of(path: Path) -> str | None:

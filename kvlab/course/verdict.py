@@ -254,7 +254,7 @@ class MilestoneProgress(msgspec.Struct, frozen=True):
         return self.checkpoint.place_in([milestone.name for milestone in self.milestones])
 
 
-class Attempt(msgspec.Struct, frozen=True, kw_only=True):
+class DayAttempt(msgspec.Struct, frozen=True, kw_only=True):
     """How far a cluster of one size has come in the open challenge (finale/fewest_servers.py)."""
 
     servers: int
@@ -268,19 +268,21 @@ class Attempt(msgspec.Struct, frozen=True, kw_only=True):
     """All messages between servers, also gossip and repairs. Only a day that `is_through` has these two."""
     problem: str = ""
     """What has ended it, if that wasn't the load: a crash, for example."""
+    losses: str = ""
+    """If the load has ended it: when and how most customers were lost, and how full the servers were."""
 
 
 class Challenge(msgspec.Struct, frozen=True, kw_only=True):
     """What the open challenge's search has found. It never changes the points."""
 
-    through: Attempt | None = None
+    through: DayAttempt | None = None
     """The smallest cluster that gets through the day. None: there's no number."""
-    last_failed: Attempt | None = None
+    last_failed: DayAttempt | None = None
     """The largest cluster that was tried, and didn't get through."""
     problem: str = ""
     """Why the search ended early, such as "the search was stopped"."""
 
-    def after(self, attempt: Attempt) -> Challenge:
+    def with_attempt(self, attempt: DayAttempt) -> Challenge:
         """Return this result with the search's next attempt in it. One that still runs changes nothing."""
         if attempt.is_through:
             return replace(self, through=attempt)
@@ -477,8 +479,8 @@ class CheckStatus(msgspec.Struct, frozen=True, kw_only=True):
     hotspot: Hotspot | None = None
     verdict: Verdict | None = None
     """Its outcomes are final, but its failure has no trace yet."""
-    attempt: Attempt | None = None
-    """All checks have passed, and the open challenge is this far."""
+    attempt: DayAttempt | None = None
+    """How far the open challenge is. Its status has nothing else."""
 
     @property
     def passed(self) -> int:

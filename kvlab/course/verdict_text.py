@@ -268,8 +268,9 @@ def _notes(verdict: Verdict, explained: int, whole: bool, folded: bool, columns:
         yield with_command(f"{part.title} works. Watch it:", part.watch, columns), "bold"
     if verdict.older and not verdict.passed:
         yield f"{chapter(int(verdict.chapter)).outdated_starter_advice}.", ""
-    if folded and verdict.passed:
-        yield from ((in_words(check.measurement), "") for check in verdict.checks if check.measurement)
+    measurements = [in_words(check.measurement) for check in verdict.checks if check.measurement]
+    if folded and verdict.passed and measurements:
+        yield "\n".join(measurements), ""
     if verdict.hotspot:
         yield about_hotspot(verdict.hotspot), "yellow"
     if verdict.measured:

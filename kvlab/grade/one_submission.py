@@ -29,7 +29,7 @@ from kvlab.grade.uploads.owners import SubmittedFile
 MEMORY_MB = 512
 """The most memory of a piece. Gradescope gives 768 MB to everything together. With more, it would end us, and
 the student wouldn't see which line it was. All our solutions need less than 300."""
-CHALLENGE_LIMIT_S = 600
+AUTOGRADER_CHALLENGE_S = 600
 """Its CPU time. By the clock, it may take twice that. Gradescope ends us after 40 minutes, without points."""
 
 SUMMARY_MAX = 1024 * 1024
@@ -65,7 +65,7 @@ def grade(folder: Path, settings: Settings, home: Path = Path()) -> Graded:
         replay_all(wins, Path(saved), Limits(memory_mb=MEMORY_MB), jobs=1)
     for one in (one for one in chapters if settings.challenge and one.key in done.verdicts):
         text, verdict = done.submission.pieces[one.key], done.verdicts[one.key]  # only the best version
-        done.verdicts[one.key] = with_challenge(text, one, verdict, MEMORY_MB, CHALLENGE_LIMIT_S)
+        done.verdicts[one.key] = with_challenge(text, one, verdict, MEMORY_MB, AUTOGRADER_CHALLENGE_S)
     done.submission.notes += [f"{win.name}: {win.ruling.result} ({win.ruling.why})" for win in wins]
     got = f"this file is missing. You handed in {mine.handed_in or 'nothing'}"
     for one in required(chapters, mine.versions):

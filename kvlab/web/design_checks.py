@@ -31,7 +31,7 @@ from kvlab.course.mydb.step import mydb_step
 from kvlab.course.pieces import loader
 from kvlab.course.runner.design_checker import DesignChecker
 from kvlab.course.runner.job import CheckOptions
-from kvlab.course.verdict import Attempt, Check, CheckOutcome, Checkpoint, Hotspot, PartResults, Verdict
+from kvlab.course.verdict import Check, CheckOutcome, Checkpoint, DayAttempt, Hotspot, PartResults, Verdict
 from kvlab.explain.events.selection import Recording
 from kvlab.explain.pipeline import collecting_recordings
 from kvlab.text.textfile import read_text
@@ -70,7 +70,7 @@ class Request(msgspec.Struct, frozen=True, rename="camel"):
     scenario: str = ""
     """For `replay_load`."""
     servers: int = 0
-    """For `busy_day`."""
+    """For `simulate_day`."""
     seed: int = 1
     is_first: bool = False
     """For `questions`: the first one is enough for now."""
@@ -187,12 +187,12 @@ class DesignChecks:
         self._begun.clear()  # the replay takes their step budget
         return load_replay.replay(request.design.of, self._saved(request.design), request.scenario)
 
-    def busy_day(self, request: Request) -> Attempt:
+    def simulate_day(self, request: Request) -> DayAttempt:
         """Run the open challenge's day on so many `servers`, and return its end. `tell` gets its progress."""
-        from kvlab.course.finale.fewest_servers import try_day  # a case doesn't wait for its imports
+        from kvlab.course.finale.fewest_servers import simulate_day  # a case doesn't wait for its imports
 
         self._begun.clear()
-        for attempt in try_day(self._saved(request.design), request.servers):
+        for attempt in simulate_day(self._saved(request.design), request.servers):
             self._tell(_as_json(attempt))
         return attempt
 

@@ -19,7 +19,7 @@ from kvlab.course.finale.check_groups import checks_by_group, passed_groups
 from kvlab.course.finale.final_fuzz import LAST_CHAPTER, LAST_STEP, SEEDS, cluster_of
 from kvlab.course.finale.result_image import Card, design_card, drawn, parts_of
 from kvlab.course.mydb.step import mydb
-from kvlab.course.verdict import Attempt
+from kvlab.course.verdict import DayAttempt
 from kvlab.errors import KvlabError, UserError
 from kvlab.explain.pipeline import collecting_recordings
 from kvlab.fuzz import report
@@ -68,7 +68,7 @@ class Finale(Workbench):
     ) -> dict[str, Any]:
         """Take the text of the step's file, and return that `file`. Or else take the pieces, by chapter.
 
-        `fewest` is the Attempt with which this text has got through the open challenge.
+        `fewest` is the DayAttempt with which this text has got through the open challenge.
         """
         try:
             if pieces is None:
@@ -85,7 +85,7 @@ class Finale(Workbench):
         self._progress = AttackProgress(self._config, SEEDS)
         self._text, self._runs = text, search(self._config, SEEDS, sizes=())
         self._passed_groups: dict[str, bool] = {}
-        self._fewest = msgspec.convert(fewest, Attempt) if fewest else None
+        self._fewest = msgspec.convert(fewest, DayAttempt) if fewest else None
         self._next_film_day = 1
         return {"file": self.file.name} if pieces is None else {}
 

@@ -138,6 +138,7 @@ def test_asking_two_saves_work_and_costs_tail_latency():
 def test_hedges_cause_a_collapse_only_without_a_budget_and_without_shedding():
     shares = [last("too_many_hedges", label).served_share for label in ("none", "no limit", "a budget")]
     assert shares == [1, 0, 1]
+    assert last("too_many_hedges", "a budget").p99_ms > last("too_many_hedges", "none").p99_ms
     unlimited, limited = (
         last("too_many_hedges", "no limit", file=solution_with(*lines)) for lines in (["BUDGET = 1"], [])
     )

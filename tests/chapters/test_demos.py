@@ -212,6 +212,7 @@ def test_black_friday_runs_in_the_simulator_and_shows_a_collapse_and_a_recovery(
     assert done.exit_code == 0, done.output
     *_, down, _, back = (step.partition("ANSWER")[0] for step in done.output.split("QUESTION: "))
     assert "for customers who have left. Retries add" in down
+    assert " 0 a second are served" in " ".join(down.split())
     assert "No server is full" in back
 
 

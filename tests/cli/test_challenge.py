@@ -10,7 +10,7 @@ from kvlab.cli import check, main
 from kvlab.course.digests import digest
 from kvlab.course.mydb.registry import LOAD
 from kvlab.course.mydb.step import mydb_step
-from kvlab.course.verdict import Attempt, Challenge, Check, CheckOutcome, CheckStatus
+from kvlab.course.verdict import Challenge, Check, CheckOutcome, CheckStatus, DayAttempt
 from kvlab.lab.progress import challenge_search
 from kvlab.lab.progress.challenge_search import result_lines
 
@@ -64,7 +64,7 @@ def test_result_stands_next_to_ours(run):
 def test_ctrl_c_says_how_far_it_got(run, monkeypatch):
     def interrupted(_of, _passed, _options, process, report):
         process.close()
-        report(CheckStatus(attempt=Attempt(servers=9)))
+        report(CheckStatus(attempt=DayAttempt(servers=9)))
         raise KeyboardInterrupt
 
     monkeypatch.setattr(challenge_search, "challenge_in_a_process", interrupted)
@@ -82,10 +82,10 @@ def test_challenge_needs_its_exercise_and_all_checks(run):
 
 
 def test_result_says_where_and_why_one_server_less_failed():
-    through = Attempt(servers=12, is_through=True, p99_ms=181.0, messages_per_request=4.2)
-    failed = Attempt(servers=11, period="the rush", is_over=True)
+    through = DayAttempt(servers=12, is_through=True, p99_ms=181.0, messages_per_request=4.2)
+    failed = DayAttempt(servers=11, period="the rush", is_over=True, losses="Most were late.")
     said = words(Challenge(through=through, last_failed=failed))
     assert "your file 12 181 ms 4.2" in said
-    assert 'With 11 servers, the day ended during "the rush". By then, over 1%' in said
+    assert "With 11 servers, over 1% of the day's customers got no ok. Most were late." in said
     crashed = words(Challenge(through=through, last_failed=replace(failed, problem="n2 crashes.")))
     assert crashed.endswith('"the rush". n2 crashes.')

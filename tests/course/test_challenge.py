@@ -1,19 +1,16 @@
 """The open challenge follows the checks in a process of its own, and never changes the points."""
 
 import json
-from dataclasses import dataclass
-from pathlib import Path
 
 import pytest
 from msgspec.structs import replace
 
 from kvlab.course.digests import digest
-from kvlab.course.mydb.registry import GROWS, LOAD
+from kvlab.course.mydb.registry import LOAD
 from kvlab.course.mydb.step import mydb_step
-from kvlab.course.runner import child_process
-from kvlab.course.runner.child_process import GraderProcess, check_piece
-from kvlab.course.runner.job import CheckOptions, Job
-from kvlab.course.verdict import Attempt, Challenge, Check, CheckOutcome
+from kvlab.course.runner.child_process import GraderProcess, challenge_in_a_process
+from kvlab.course.runner.job import CheckOptions
+from kvlab.course.verdict import Challenge, Check, CheckOutcome, DayAttempt
 from kvlab.course.verdict_json import as_json
 
 # It keeps no promise, so three servers get through the day at once.
@@ -29,45 +26,28 @@ class Store(kvlab.Node):
 """
 
 
-@dataclass
-class Checked:
-    """A file whose checks are taken as done, because they take half a minute."""
-
-    path: Path
-    monkeypatch: pytest.MonkeyPatch
-
-    def __call__(self, text=NO_MESSAGES, *, name=LOAD, outcome=CheckOutcome.PASSED, report=None, **more):
-        step, process = mydb_step(name), more.pop("process", None)
-        self.path.write_text(more.pop("saved_later", text))
-        checks = tuple(Check(check, "", outcome, digest=digest(text)) for check in step.check_names)
-        verdict = replace(step.empty_verdict(self.path, 1), checks=checks)
-        self.monkeypatch.setattr(child_process, "_verdict_of_checks", lambda *_: verdict)
-        options = CheckOptions(**{"challenge": True, **more})
-        return check_piece(step, self.path, options, process=process, report=report)
-
-
 @pytest.fixture
-def checked(tmp_path, monkeypatch):
-    return Checked(tmp_path / "mydb_load.py", monkeypatch)
+def challenged(tmp_path):
+    """Run the challenge on a file whose checks are taken as passed, because they take half a minute."""
 
+    def run(text=NO_MESSAGES, *, saved_later=None, process=None, report=None, **options):
+        step, path = mydb_step(LOAD), tmp_path / "mydb_load.py"
+        path.write_text(saved_later or text)
+        checks = tuple(Check(name, "", CheckOutcome.PASSED, digest=digest(text)) for name in step.check_names)
+        verdict = replace(step.empty_verdict(path, 1), checks=checks)
+        found = challenge_in_a_process(step, verdict, CheckOptions(**options), process, report)
+        return replace(verdict, challenge=found)
 
-@pytest.mark.parametrize(
-    "how",
-    [{"challenge": False}, {"name": GROWS}, {"outcome": CheckOutcome.FAILED}, {"only": ["scales_out"]}],
-    ids=str,
-)
-def test_challenge_needs_the_switch_the_capability_and_all_checks(checked, how):
-    assert checked(**how).challenge is None
+    return run
 
 
 @pytest.mark.processes
-def test_progress_is_reported_and_the_number_is_in_the_json(checked):
+def test_progress_is_reported_and_the_number_is_in_the_json(challenged):
     statuses = []
-    verdict = checked(report=statuses.append)
+    verdict = challenged(report=statuses.append)
     assert json.loads(as_json(verdict))["challenge"]["through"]["servers"] == 3
     assert verdict.challenge.why_no_number == ""
     assert any(status.attempt for status in statuses)
-    assert all(status.passed == status.total > 0 for status in statuses)
 
 
 @pytest.mark.processes
@@ -82,8 +62,8 @@ def test_progress_is_reported_and_the_number_is_in_the_json(checked):
         ("pass", {"saved_later": NO_MESSAGES + "# new\n"}, "has changed since its checks"),
     ],
 )
-def test_search_without_a_number_keeps_the_points_and_says_why(checked, line, more, reason):
-    verdict = checked(NO_MESSAGES.replace("pass", line), **more)
+def test_search_without_a_number_keeps_the_points_and_says_why(challenged, line, more, reason):
+    verdict = challenged(NO_MESSAGES.replace("pass", line), **more)
     assert verdict.is_grade
     assert verdict.score == verdict.points
     assert verdict.challenge.through is None
@@ -91,20 +71,17 @@ def test_search_without_a_number_keeps_the_points_and_says_why(checked, line, mo
 
 
 @pytest.mark.processes
-@pytest.mark.parametrize("has_run_the_checks", [False, True])
-def test_killing_the_process_of_the_checks_stops_the_search(checked, has_run_the_checks):
+def test_killing_its_process_stops_the_search(challenged):
     process = GraderProcess()
-    if has_run_the_checks:
-        process.run(Job(LOAD, {}, limit_s=10))
     endless = NO_MESSAGES.replace("pass", "sum(range(10**12))")
-    verdict = checked(endless, process=process, report=lambda status: status.attempt and process.kill())
+    verdict = challenged(endless, process=process, report=lambda status: status.attempt and process.kill())
     assert verdict.passed
     assert verdict.challenge.why_no_number == "the search was stopped"
 
 
 def test_result_keeps_the_last_cluster_that_failed():
-    found, failed = Challenge(), Attempt(servers=4, period="the rush", is_over=True)
-    through = Attempt(servers=5, is_over=True, is_through=True)
-    for attempt in (Attempt(servers=3, is_over=True), failed, Attempt(servers=5), through):
-        found = found.after(attempt)
+    found, failed = Challenge(), DayAttempt(servers=4, period="the rush", is_over=True)
+    through = DayAttempt(servers=5, is_over=True, is_through=True)
+    for attempt in (DayAttempt(servers=3, is_over=True), failed, DayAttempt(servers=5), through):
+        found = found.with_attempt(attempt)
     assert found == Challenge(through=through, last_failed=failed)

@@ -10,7 +10,7 @@ import pytest
 
 from kvlab.course.catalog import exercises, find_exercise, label
 from kvlab.course.exercise_interface import Exercise
-from kvlab.course.finale import final_fuzz, next_optional_step
+from kvlab.course.finale import final_fuzz, optional_steps_left
 from kvlab.course.mydb.registry import MYDB, OPTIONAL_STEPS, STEPS
 from kvlab.course.mydb.step import MydbStep
 from kvlab.course.mydb.task import read_task_file
@@ -98,8 +98,8 @@ def test_finale_has_a_place_for_the_button_of_each_optional_step(name):
 
 def test_each_optional_step_is_offered_after_the_one_before():
     offered = []
-    while step := next_optional_step({(name, "build"): "" for name in offered}):
-        offered.append(step.name)
+    while left := optional_steps_left({(name, "build"): "" for name in offered}):
+        offered.append(left[0].name)
     assert offered == [*OPTIONAL_STEPS]
 
 

@@ -4,9 +4,10 @@ import pytest
 
 from kvlab.course import workspace
 from kvlab.course.catalog import find_exercise
-from kvlab.course.finale import newest_step, next_optional_step
+from kvlab.course.finale import newest_step, optional_steps_left
 from kvlab.course.progress import starting_file
-from kvlab.course.progress.file import PROGRESS, done_in
+from kvlab.course.progress.file import FROM, PROGRESS, done_in
+from kvlab.course.progress.newest_file import steps_in
 
 NINE, GROWS, LOAD = map(find_exercise, ["mydb-9", "mydb-grows", "mydb-load"])
 both_orders = pytest.mark.parametrize(
@@ -46,7 +47,7 @@ def test_second_step_continues_the_first_and_is_then_the_newest(mine, first, sec
     finish(mine, first)
     assert starting_file.origin(mine, first) == f"{first.piece} begins as a copy of your mydb_9.py."
     assert starting_file.earlier_text(mine, first) == text_of(mine, NINE)
-    assert next_optional_step(mine.noted()).name == second.key
+    assert [step.name for step in optional_steps_left(mine.noted())] == [second.key]
     starting_file.begin(mine, second)
     assert text_of(mine, second) == starting_file.earlier_text(mine, second) == text_of(mine, first)
     assert starting_file.origin(mine, second) == f"{second.piece} begins as a copy of your {first.piece}."
@@ -54,7 +55,7 @@ def test_second_step_continues_the_first_and_is_then_the_newest(mine, first, sec
     assert newest_step(mine.noted()) == first.key
     finish(mine, second)
     assert newest_step(mine.noted()) == second.key
-    assert next_optional_step(mine.noted()) is None
+    assert not optional_steps_left(mine.noted())
 
 
 @both_orders
@@ -114,3 +115,8 @@ def test_format_comes_before_the_first_line_that_an_older_kvlab_cannot_read(mine
     assert "format 6" in (mine.folder / PROGRESS).read_text()
     finish(mine, LOAD)
     assert "format 7" in (mine.folder / PROGRESS).read_text().partition("mydb-load")[0]
+
+
+def test_two_steps_that_continue_each_other_after_a_merge_are_listed_once():
+    noted = {(LOAD.key, FROM): f"yours of={GROWS.key}", (GROWS.key, FROM): f"yours of={LOAD.key}"}
+    assert steps_in(LOAD.key, noted) == [LOAD.key, GROWS.key]

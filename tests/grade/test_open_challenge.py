@@ -9,7 +9,7 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli import main
-from kvlab.course.verdict import Attempt, Challenge
+from kvlab.course.verdict import Challenge, DayAttempt
 from kvlab.grade import autograder, batch, one_submission
 from tests.helpers.fake_grading import OUT, grade, points, said
 from tests.helpers.gradescope import Results
@@ -42,7 +42,7 @@ def searched(monkeypatch):
 
     def search(_exercise, verdict, _options):
         found.append(servers := int(re.search(r"needs = (\d+)", Path(verdict.piece).read_text())[1]))
-        day = Attempt(servers=servers, is_through=True, p99_ms=181.0, messages_per_request=4.2)
+        day = DayAttempt(servers=servers, is_through=True, p99_ms=181.0, messages_per_request=4.2)
         return Challenge(through=day) if servers else Challenge(problem=STOPPED)
 
     monkeypatch.setattr(batch, "challenge_in_a_process", search)

@@ -16,7 +16,7 @@ from kvlab.course.finale import check_groups, final_fuzz
 from kvlab.course.finale.attack_progress import TOO_EARLY, AttackProgress, run_count
 from kvlab.course.mydb.registry import GROWS, LOAD
 from kvlab.course.mydb.step import mydb
-from kvlab.course.verdict import Attempt, Challenge
+from kvlab.course.verdict import Challenge, Check, CheckOutcome, DayAttempt
 from kvlab.course.workspace import PROGRESS, Workspace
 from kvlab.fuzz.judge import Judged, Kind
 from kvlab.fuzz.search import hurried, search
@@ -269,9 +269,12 @@ def attack_after_load(monkeypatch):
         Path(PROGRESS).write_text(f"{name} from {began_as}\n")
         Path(step.place).mkdir(parents=True)
         Path(step.place, step.piece).write_text(load.solution_file.read_text(encoding="utf-8"))
-        verdict = replace(load.empty_verdict(step.piece, 1), challenge=result)
-        check = result if callable(result) else lambda *_, **__: verdict
-        monkeypatch.setattr("kvlab.course.runner.child_process.check_piece", check)
+        outcome = CheckOutcome.PASSED if result else CheckOutcome.NOT_TRIED
+        checks = tuple(Check(check, "", outcome) for check in load.check_names)
+        verdict = replace(load.empty_verdict(step.piece, 1), checks=checks)
+        search = result if callable(result) else lambda *_, **__: result
+        monkeypatch.setattr("kvlab.course.runner.child_process.check_piece", lambda *_, **__: verdict)
+        monkeypatch.setattr("kvlab.course.runner.child_process.challenge_in_a_process", search)
         done = CliRunner().invoke(main, ["fuzz", name, "--seeds", "1", "--card", "card.svg"])
         return done, texts(Path("card.svg").read_text(encoding="utf-8"))
 
@@ -291,7 +294,7 @@ def attack_after_load(monkeypatch):
 def test_file_keeps_the_faults_and_the_challenge_of_the_step_that_it_continues(
     attack_after_load, runs, name, began_as, wipes_disks, has_a_number
 ):
-    through = Attempt(servers=13, is_through=True, p99_ms=1204.0, messages_per_request=4.0)
+    through = DayAttempt(servers=13, is_through=True, p99_ms=1204.0, messages_per_request=4.0)
     _, shown = attack_after_load(name, began_as, Challenge(through=through))
     assert ("amnesia" in runs[-1].plan.config().stage.promises[0].under) is wipes_disks
     number = {"Black Friday takes 13 servers", "p99 of 1,204 ms, 4 messages for each request"}
@@ -311,3 +314,13 @@ def test_card_without_a_number_of_servers_keeps_its_badges(attack_after_load, re
     assert (done.exit_code, said in " ".join(done.output.split())) == (code, True)
     assert "sixth server survived" in shown
     assert not any("Black Friday" in text for text in shown)
+
+
+@pytest.mark.parametrize(("began_as", "is_newer"), [("yours of=mydb-grows", True), ("ours", False)])
+def test_file_is_called_newer_only_if_it_continues_the_readers_own(began_as, is_newer):
+    step = find_exercise(GROWS)
+    Path(PROGRESS).write_text(f"{GROWS} build\n{LOAD} build\n{LOAD} from {began_as}\n")
+    Path(step.place).mkdir(parents=True)
+    Path(step.place, step.piece).write_text(step.solution_file.read_text(encoding="utf-8"))
+    done = CliRunner().invoke(main, ["fuzz", GROWS, "--seeds", "1"])
+    assert (done.exit_code, "You have a newer file" in done.output) == (0, is_newer)

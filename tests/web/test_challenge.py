@@ -21,8 +21,8 @@ def test_rules_name_each_period_of_the_day():
 def test_day_tells_its_progress_and_runs_again_after_an_interruption(tmp_path):
     worker = DesignWorker(tmp_path)
     worker.is_wanted = lambda: len(worker.told) < 2
-    assert worker.ask("busy_day", STEP, OURS, servers=SERVERS_MIN) is None
+    assert worker.ask("simulate_day", STEP, OURS, servers=SERVERS_MIN) is None
     worker.is_wanted = lambda: True
-    last = worker.ask("busy_day", STEP, OURS, servers=SERVERS_MIN)
+    last = worker.ask("simulate_day", STEP, OURS, servers=SERVERS_MIN)
     assert (last["is_over"], last["is_through"], last["problem"]) == (True, False, "")
     assert worker.told[-1] == last

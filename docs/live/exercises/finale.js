@@ -29,7 +29,7 @@ function built() {
   return pieces && track() !== "mydb" ? { pieces } : undefined;
 }
 
-/** Return the Attempt with which exactly this code has got through the open challenge, if it has. */
+/** Return the DayAttempt with which exactly this code has got through the open challenge, if it has. */
 function fewestOf(code) {
   const last = code?.text && resultOf(code.text)?.last;
   return last?.is_through ? last : undefined;

@@ -10,8 +10,7 @@ from pathlib import Path
 from kvlab.course.chapters import Chapter, chapter
 from kvlab.course.curriculum import FINALE, FINALE_PAGE, OWN_DESIGN, Noted, Step, Stop, Track, Way, stop_of
 from kvlab.course.exercise_interface import Exercise
-from kvlab.course.finale import finale_command
-from kvlab.course.mydb.registry import STEPS
+from kvlab.course.finale import finale_command, optional_steps_left
 from kvlab.course.progress import user_state
 from kvlab.course.verdict import Key
 from kvlab.course.verdict_text import Line, afterword, colored
@@ -73,7 +72,7 @@ def way_lines(found: Way, columns: int = WIDTH_MAX, noted: Noted | None = None) 
 
 def _optional_step_lines(noted: Noted, columns: int) -> Iterator[Line]:
     """Offer each optional step that hasn't passed."""
-    left = [step for step in STEPS if step.is_optional and (step.name, "build") not in noted]
+    left = optional_steps_left(noted)
     for step in left:
         offer = f"{'Before that, you can' if step is left[0] else 'Or'} try {step.offer}:"
         yield from colored(with_command(offer, f"kvlab watch {step.name}", columns))

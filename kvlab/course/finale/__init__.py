@@ -5,9 +5,9 @@ from kvlab.course.mydb.registry import STEPS, StepEntry
 from kvlab.course.progress.newest_file import newest_step as newest_step
 
 
-def next_optional_step(noted: Noted) -> StepEntry | None:
-    """Return the first optional step that hasn't passed, or None if all have."""
-    return next((step for step in STEPS if step.is_optional and (step.name, "build") not in noted), None)
+def optional_steps_left(noted: Noted) -> list[StepEntry]:
+    """Return the optional steps that haven't passed."""
+    return [step for step in STEPS if step.is_optional and (step.name, "build") not in noted]
 
 
 def finale_command(track: Track, noted: Noted) -> str:

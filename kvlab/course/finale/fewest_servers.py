@@ -1,6 +1,6 @@
 """The open challenge of mydb-load: find the fewest servers with which a file gets through a whole busy day.
 
-    for attempt in search(path):    # several for each cluster size, as its day goes on
+    for attempt in find_fewest_servers(path):    # several for each cluster size, as its day goes on
         show(attempt)
     # the last one `is_through`, or has SERVERS_MAX servers
 
@@ -11,7 +11,8 @@ same, so a file's result is too. It tests no promise: offer it only for a file t
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+from itertools import groupby
 from pathlib import Path
 from typing import NamedTuple
 
@@ -26,16 +27,17 @@ from kvlab.course.mydb.harness import Harness, Run
 from kvlab.course.mydb.load_run import offer_readers, shoppers
 from kvlab.course.mydb.registry import LOAD
 from kvlab.course.mydb.step import mydb_step
-from kvlab.course.verdict import Attempt as Attempt
-from kvlab.explain.text.violations import headline_for
+from kvlab.course.verdict import DayAttempt
+from kvlab.explain.text.violations import headline_for, unserved_in_words
+from kvlab.facts.bottleneck import describe_bottleneck, find_bottleneck
 from kvlab.facts.load import summarize
 from kvlab.script.commands import At, Load
 from kvlab.script.load_meter import collecting_samples
 from kvlab.script.parse import parse_line
-from kvlab.trace.events import SAMPLE_MS
+from kvlab.trace.events import SAMPLE_MS, LoadSampled
 
 SERVERS_MIN, SERVERS_MAX = 3, 30
-SERVED_PERCENT = 99
+DAY_SERVED_PERCENT = 99
 """A day's customers who must be served. So a day that a file gets through has a p99."""
 PERIOD_MS = 1500
 RETRIES = 2
@@ -62,10 +64,10 @@ DAY = (
 
 
 OURS = {
-    "our chapter 9": Attempt(servers=20, is_through=True, p99_ms=437.0, messages_per_request=8.0),
-    "our solution": Attempt(servers=12, is_through=True, p99_ms=132.0, messages_per_request=4.3),
+    "our chapter 9": DayAttempt(servers=20, is_through=True, p99_ms=437.0, messages_per_request=8.0),
+    "our solution": DayAttempt(servers=12, is_through=True, p99_ms=132.0, messages_per_request=4.3),
 }
-"""What `search` finds for chapter_9.py and step_load.py. It takes too long to repeat, so a test does that."""
+"""The results of chapter_9.py and step_load.py. The search takes long, so only a test repeats it."""
 
 
 def rules() -> str:
@@ -74,25 +76,25 @@ def rules() -> str:
     peak = max(period.cart_rate + period.offer_rate for period in DAY)
     return (
         f"The day has {len(DAY)} periods of {PERIOD_MS / 1000:g} s, with up to {peak} requests a second: "
-        f"{', '.join(earlier)}, and {last}. Your file gets through if {SERVED_PERCENT}% of the day's "
+        f"{', '.join(earlier)}, and {last}. Your file gets through if {DAY_SERVED_PERCENT}% of the day's "
         f"customers hear ok. Each tries up to {1 + RETRIES} times, and waits {PATIENCE_MS} ms each time."
     )
 
 
-def search(path: Path) -> Iterator[Attempt]:
+def find_fewest_servers(path: Path) -> Iterator[DayAttempt]:
     """Yield the progress of one cluster size after the other, until one gets through. Raises PieceError."""
     for servers in range(SERVERS_MIN, SERVERS_MAX + 1):
-        for attempt in try_day(path, servers):
+        for attempt in simulate_day(path, servers):
             yield attempt
         if attempt.is_through:
             return
 
 
-def try_day(path: Path, servers: int) -> Iterator[Attempt]:
+def simulate_day(path: Path, servers: int) -> Iterator[DayAttempt]:
     """Run the day on so many servers, and yield its progress. The last attempt `is_over`."""
     step = mydb_step(LOAD)
     harness = Harness(CheckRun(step, cluster_of(step, path, seed=1)), step.chapter)
-    yield (attempt := Attempt(servers=servers, period=DAY[0].name))
+    yield (attempt := DayAttempt(servers=servers, period=DAY[0].name))
     try:
         with harness.cluster(servers) as run:
             for attempt in _run_day(run):
@@ -101,7 +103,7 @@ def try_day(path: Path, servers: int) -> Iterator[Attempt]:
         yield replace(attempt, is_over=True, problem=headline_for(failure.violation))
 
 
-def _run_day(run: Run) -> Iterator[Attempt]:
+def _run_day(run: Run) -> Iterator[DayAttempt]:
     """Stop as soon as too many customers are lost, because a collapse is slow to simulate."""
     world, timeline = run.world, _timeline()
     day_ms = PERIOD_MS * len(DAY)
@@ -119,20 +121,34 @@ def _run_day(run: Run) -> Iterator[Attempt]:
             world.run_to(world.at_ms() + SAMPLE_MS)
             run.shop.raise_if_failed()
             share = min(1.0, (world.at_ms() - began_ms) / day_ms)
-            period = DAY[min(int(share * len(DAY)), len(DAY) - 1)]
-            attempt = Attempt(servers=len(run.nodes), period=period.name, share_done=share)
+            period = _period_at(world.at_ms() - began_ms)
+            attempt = DayAttempt(servers=len(run.nodes), period=period.name, share_done=share)
             # The day may get more customers than expected, and then may lose more.
-            if summarize(samples).latencies.unserved > 1.2 * expected * (100 - SERVED_PERCENT) / 100:
-                yield replace(attempt, is_over=True)
+            if summarize(samples).latencies.unserved > 1.2 * expected * (100 - DAY_SERVED_PERCENT) / 100:
+                yield replace(attempt, is_over=True, losses=_losses(samples, began_ms))
                 return
             yield attempt
         day.result()
     whole = summarize(samples)
-    if (p99_ms := whole.latencies.percentile_ms(SERVED_PERCENT / 100)) is None:
-        yield replace(attempt, is_over=True)
+    if (p99_ms := whole.latencies.percentile_ms(DAY_SERVED_PERCENT / 100)) is None:
+        yield replace(attempt, is_over=True, losses=_losses(samples, began_ms))
     else:
         each = round(len(messages) / whole.counts.offered, 1)
         yield replace(attempt, is_over=True, is_through=True, p99_ms=p99_ms, messages_per_request=each)
+
+
+def _period_at(ms: float) -> Period:
+    return DAY[min(int(ms // PERIOD_MS), len(DAY) - 1)]
+
+
+def _losses(samples: Sequence[LoadSampled], began_ms: float) -> str:
+    """Describe the period in which most customers were lost."""
+    by_period = groupby(samples, lambda sample: _period_at(sample.middle_ms - began_ms))
+    summaries = {period.name: summarize([*its_samples]) for period, its_samples in by_period}
+    name, worst = max(summaries.items(), key=lambda item: item[1].latencies.unserved)
+    lost = unserved_in_words(failed=worst.counts.failed, late=worst.counts.late)
+    customers, bottleneck = worst.latencies.ended, describe_bottleneck(find_bottleneck(worst))
+    return f'The worst period was "{name}". Of {customers} customers, {lost}. {bottleneck}'
 
 
 def _timeline() -> list[At]:

@@ -19,7 +19,7 @@ from kvlab.config import OwnCode
 from kvlab.course.chapters import chapters
 from kvlab.course.finale.final_fuzz import Survived
 from kvlab.course.mydb.registry import SOLUTION_NAMES
-from kvlab.course.verdict import Attempt
+from kvlab.course.verdict import DayAttempt
 from kvlab.design.examples import example
 from kvlab.errors import UserError
 
@@ -64,7 +64,7 @@ class Card(msgspec.Struct, frozen=True):
     """The two lines inside the ring. Without them, it says how many parts are the reader's."""
     passed_groups: Mapping[str, bool] = {}
     """Each group of the checks of mydb-grows, and whether the file passes it. Pieces have none."""
-    fewest: Attempt | None = None
+    fewest: DayAttempt | None = None
     """The smallest cluster that gets through the open challenge, if the file passes mydb-load."""
 
 
@@ -74,7 +74,7 @@ def design_card(
     nodes: int,
     command: str,
     passed_groups: Mapping[str, bool],
-    fewest: Attempt | None = None,
+    fewest: DayAttempt | None = None,
 ) -> Card:
     """Return the card of a file. No run shows which ideas are in it, so the ring has only its servers."""
     ours = "\n".join(example(name).read_text(encoding="utf-8") for name in SOLUTION_NAMES)
@@ -179,7 +179,7 @@ def _badges(groups: Mapping[str, bool]) -> Iterator[str]:
         yield _text(x + 42, y + 24, name + below, 18, 700, fill=ink)
 
 
-def _fewest_servers(fewest: Attempt | None) -> Iterator[str]:
+def _fewest_servers(fewest: DayAttempt | None) -> Iterator[str]:
     """Draw the result of the open challenge below the ring."""
     if fewest is None:
         return

@@ -23,7 +23,7 @@ from kvlab.course.pieces import loader
 from kvlab.course.runner.answer_file import AnswerReader
 from kvlab.course.runner.job import Caching, CheckOptions, Job
 from kvlab.course.runner.result_cache import ResultCache
-from kvlab.course.verdict import Challenge, Check, CheckOutcome, CheckStatus, Ending, Failure, Verdict
+from kvlab.course.verdict import Challenge, Check, CheckStatus, Ending, Failure, Verdict
 from kvlab.errors import KvlabError, UserError
 from kvlab.usercode.load_file import PieceFailed
 from kvlab.world.child_imports import same_imports
@@ -46,6 +46,7 @@ def ignore(_: CheckStatus) -> None:
     """Discard a status. This is the callback of a caller that shows no progress."""
 
 
+SEARCH_STOPPED = "the search was stopped"
 START = "import gc; gc.disable(); from kvlab.course.runner import grader_main; grader_main.main({!r})"
 """Start without garbage collection: imports create no garbage, and searching takes a tenth of the time."""
 
@@ -84,8 +85,7 @@ class GraderProcess:
     def __init__(self, ahead_of: Exercise | None = None) -> None:
         """Start the process. While it waits for a job, it preloads the checks of the exercise `ahead_of`."""
         self._stderr = tempfile.TemporaryFile()  # noqa: SIM115  # `close` closes it
-        self._used = self._is_killed = False
-        self._successor: GraderProcess | None = None
+        self._used = False
         self._process = subprocess.Popen(
             [sys.executable, "-c", START.format(ahead_of and ahead_of.found_by)],
             env={**same_imports(), "PYTHONHASHSEED": "0"},  # the order of a set must not change a grade
@@ -119,7 +119,7 @@ class GraderProcess:
                     self._process.communicate(msgspec.json.encode(whole), timeout=None)
             finally:
                 deadline.cancel()
-                self._kill_group()
+                self.kill()
                 self._process.wait()
             stderr.seek(max(0, stderr.seek(0, os.SEEK_END) - 4000))
             words = "\n".join(stderr.read().decode(errors="replace").strip().splitlines()[-5:])
@@ -129,24 +129,8 @@ class GraderProcess:
             found = answer.results, answer.questions, answer.challenge
             return GraderOutput(tuple(answer.verdicts), words, where, code, *found)
 
-    def for_next_job(self) -> GraderProcess:
-        """Return this process if it's unused. Otherwise start a new one, which `kill` also ends."""
-        if not self._used:
-            return self
-        self._successor = GraderProcess()
-        if self._is_killed:
-            self._successor.kill()
-        return self._successor
-
     def kill(self) -> None:
-        """End the process, all that it started, and that of `for_next_job`. Any thread may call this."""
-        self._is_killed = True
-        if self._successor is None:
-            self._kill_group()
-        else:
-            self._successor.kill()
-
-    def _kill_group(self) -> None:
+        """End the process, and all that it started. Any thread may call this."""
         with contextlib.suppress(ProcessLookupError, PermissionError):
             os.killpg(self.pid, signal.SIGKILL)
 
@@ -204,64 +188,8 @@ def check_piece(
     """Check the reader's file `piece` in a new subprocess, or in the unused `process`. Return the verdict.
 
     Only a DesignExercise calls `report` with its status, and uses the cache. A cached verdict leaves
-    `process` running, unless the challenge follows. `process.kill()` also stops that.
-    Raises PieceGone if the file disappears, or KvlabError for a bug in the grader.
+    `process` running. Raises PieceGone if the file disappears, or KvlabError for a bug in the grader.
     """
-    verdict = _verdict_of_checks(exercise, piece, options, process, report)
-    if options.challenge and exercise.has_challenge and verdict.passed and not options.only:
-        return replace(verdict, challenge=challenge_in_a_process(exercise, verdict, options, process, report))
-    return verdict
-
-
-def challenge_in_a_process(
-    exercise: Exercise,
-    passed: Verdict,
-    options: CheckOptions,
-    process: GraderProcess | None = None,
-    report: Report | None = None,
-) -> Challenge:
-    """Run the open challenge on the file of this verdict. Whatever goes wrong is the result's `problem`."""
-    limit_s, passed_digest = options.challenge_limit_s, passed.checks[0].digest
-    job = Job(
-        exercise.found_by, {passed.piece: options}, limit_s, options.memory_mb, passed_digest=passed_digest
-    )
-    total = len(exercise.required_milestones)
-    all_passed = CheckStatus(outcomes=(CheckOutcome.PASSED,) * total, total=total)
-
-    def report_attempt(status: CheckStatus) -> None:
-        if report is not None:
-            report(replace(all_passed, attempt=status.attempt))
-
-    try:
-        output = (process.for_next_job() if process else GraderProcess()).run(job, report and report_attempt)
-    except OSError as error:
-        return Challenge(problem=f"the system refused what the search needs: {error.strerror}")
-    return output.challenge or Challenge(problem=_why_the_search_ended(output, limit_s))
-
-
-def _why_the_search_ended(output: GraderOutput, limit_s: float) -> str:
-    if -output.code in _FROM_OUTSIDE:
-        return "the search was stopped"
-    if output.code == -signal.SIGXCPU:
-        return f"the search needed more than {limit_s:g} s of this machine's processor"
-    if output.code == Ending.WAITED and output.traceback:
-        return f"the search wasn't done after {wall_timeout_s(limit_s):g} s"
-    if output.code == Ending.MEMORY:
-        return "the search used up all its memory"
-    if output.code == Ending.BUG:
-        last_line = output.stderr.rpartition("\n")[2]
-        return f"kvlab has a bug: {last_line}"
-    return "the process of the search ended too early"
-
-
-def _verdict_of_checks(
-    exercise: Exercise,
-    piece: Path,
-    options: CheckOptions,
-    process: GraderProcess | None,
-    report: Report | None,
-) -> Verdict:
-    """Return the cached verdict, or else run the checks."""
     empty, cache = exercise.empty_verdict(piece, options.seed), None
     if exercise.is_design and options.caching is not Caching.OFF:
         with contextlib.suppress(OSError):  # the grader says what is wrong with the file
@@ -286,6 +214,40 @@ def _verdict_of_checks(
     if cache:
         cache.store(output.results, verdict)
     return verdict
+
+
+def challenge_in_a_process(
+    exercise: Exercise,
+    passed: Verdict,
+    options: CheckOptions,
+    process: GraderProcess | None = None,
+    report: Report | None = None,
+) -> Challenge:
+    """Run the open challenge on the file of this verdict. Whatever goes wrong is the result's `problem`."""
+    limit_s, passed_digest = options.challenge_limit_s, passed.checks[0].digest
+    job = Job(
+        exercise.found_by, {passed.piece: options}, limit_s, options.memory_mb, passed_digest=passed_digest
+    )
+    try:
+        output = (process or GraderProcess()).run(job, report)
+    except OSError as error:
+        return Challenge(problem=f"the system refused what the search needs: {error.strerror}")
+    return output.challenge or Challenge(problem=_why_the_search_ended(output, limit_s))
+
+
+def _why_the_search_ended(output: GraderOutput, limit_s: float) -> str:
+    if -output.code in _FROM_OUTSIDE:
+        return SEARCH_STOPPED
+    if output.code == -signal.SIGXCPU:
+        return f"the search needed more than {limit_s:g} s of this machine's processor"
+    if output.code == Ending.WAITED and output.traceback:
+        return f"the search wasn't done after {wall_timeout_s(limit_s):g} s"
+    if output.code == Ending.MEMORY:
+        return "the search used up all its memory"
+    if output.code == Ending.BUG:
+        last_line = output.stderr.rpartition("\n")[2]
+        return f"kvlab has a bug: {last_line}"
+    return "the process of the search ended too early"
 
 
 def _unfinished_verdict(exercise: Exercise, empty: Verdict, output: GraderOutput, limit_s: float) -> Verdict:

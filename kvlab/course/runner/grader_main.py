@@ -120,7 +120,7 @@ def _run_job(job: Job) -> None:
             importlib.invalidate_caches()
             with design_breakpoints(lambda _: None) if options.skips_breakpoints else nullcontext():
                 if job.passed_digest:
-                    from kvlab.course.runner.challenge_search import run_challenge
+                    from kvlab.course.runner.challenge_job import run_challenge
 
                     write(Answer(challenge=run_challenge(Path(path), job.passed_digest, options, write)))
                 elif job.questions is None:

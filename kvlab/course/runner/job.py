@@ -55,8 +55,6 @@ class CheckOptions(msgspec.Struct, frozen=True, kw_only=True):
     """Also run the milestone that has no points."""
     cores: int = 1
     caching: Caching = Caching.OFF
-    challenge: bool = False
-    """If all checks pass, and the exercise `has_challenge`, `check_piece` runs that too."""
     challenge_limit_s: float = CHALLENGE_LIMIT_S
     """The most CPU time of the challenge. It has its own process, so `limit_s` doesn't include it."""
 

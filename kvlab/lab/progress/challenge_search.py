@@ -7,16 +7,15 @@ from pathlib import Path
 
 from kvlab.course.digests import digest
 from kvlab.course.exercise_interface import Exercise
-from kvlab.course.finale.fewest_servers import OURS, SERVED_PERCENT, SERVERS_MIN
-from kvlab.course.runner.child_process import GraderProcess, challenge_in_a_process
+from kvlab.course.finale.fewest_servers import DAY_SERVED_PERCENT, OURS, SERVERS_MIN
+from kvlab.course.runner.child_process import SEARCH_STOPPED, GraderProcess, challenge_in_a_process
 from kvlab.course.runner.job import CheckOptions
-from kvlab.course.verdict import Attempt, Challenge, CheckStatus, Verdict
+from kvlab.course.verdict import Challenge, CheckStatus, DayAttempt, Verdict
 from kvlab.course.verdict_text import Line, colored
 from kvlab.text.textfile import read_text
 from kvlab.text.wrapping import wrapped
 
 TITLE = "How few servers can you do it with?"
-STOPPED = "the search was stopped"
 BAR = 12
 ROW = "{:<15}{:>7}{:>9}{:>22}"
 
@@ -26,7 +25,7 @@ class ChallengeSearch:
 
     def __init__(self, of: Exercise, passed: Verdict) -> None:
         self._of, self._passed, self._process = of, passed, GraderProcess()
-        self.attempt: Attempt | None = None  # the latest one
+        self.attempt: DayAttempt | None = None  # the latest one
         self.result: Challenge | None = None  # once it has ended
 
     def run(self, on_progress: Callable[[], None] = lambda: None) -> None:
@@ -41,7 +40,7 @@ class ChallengeSearch:
                 self._of, self._passed, CheckOptions(), self._process, report
             )
         except KeyboardInterrupt:
-            self.result = Challenge(problem=STOPPED)
+            self.result = Challenge(problem=SEARCH_STOPPED)
             raise
 
     def stop(self) -> None:
@@ -66,7 +65,7 @@ class ChallengeSearch:
             return True
 
 
-def progress_lines(attempt: Attempt | None, columns: int) -> list[Line]:
+def progress_lines(attempt: DayAttempt | None, columns: int) -> list[Line]:
     if attempt is None:
         return [("The search begins ...", "bold")]
     bar = "#" * int(BAR * attempt.share_done)
@@ -74,7 +73,7 @@ def progress_lines(attempt: Attempt | None, columns: int) -> list[Line]:
     return _paragraph(trying, columns, "bold") + _paragraph(_too_few(attempt), columns)
 
 
-def result_lines(result: Challenge, latest: Attempt | None, columns: int) -> Iterator[Line]:
+def result_lines(result: Challenge, latest: DayAttempt | None, columns: int) -> Iterator[Line]:
     """Yield the table, and where one server less has failed. `latest` is how far a stopped search got."""
     yield ROW.format("", "servers", "p99", "messages per request"), "dim"
     yield _row("your file", result.through), "bold"
@@ -91,13 +90,13 @@ def result_lines(result: Challenge, latest: Attempt | None, columns: int) -> Ite
     elif (failed := result.last_failed) is None:
         yield from _paragraph(f"kvlab tries no fewer than {SERVERS_MIN} servers.", columns)
     else:
-        why = failed.problem or f"By then, over {100 - SERVED_PERCENT}% of its customers had got no ok."
-        yield from _paragraph(
-            f'With {failed.servers} servers, the day ended during "{failed.period}". {why}', columns
-        )
+        why = f"over {100 - DAY_SERVED_PERCENT}% of the day's customers got no ok. {failed.losses}"
+        if failed.problem:
+            why = f'the day ended during "{failed.period}". {failed.problem}'
+        yield from _paragraph(f"With {failed.servers} servers, {why}", columns)
 
 
-def _row(name: str, through: Attempt | None) -> str:
+def _row(name: str, through: DayAttempt | None) -> str:
     if through is None:
         return ROW.format(name, "-", "-", "-")
     return ROW.format(
@@ -105,7 +104,7 @@ def _row(name: str, through: Attempt | None) -> str:
     )
 
 
-def _too_few(attempt: Attempt | None) -> str:
+def _too_few(attempt: DayAttempt | None) -> str:
     """The search begins with the smallest cluster, so all before this one have failed."""
     if attempt is None or attempt.servers == SERVERS_MIN:
         return ""

@@ -33,8 +33,11 @@ function drawTable(yours, ours) {
   return element("table", "kv-fewest", element("thead", "", titles), element("tbody", "", ...rows));
 }
 
-function whyNot({ servers, period, problem }) {
-  return `With ${servers} servers, the day ended during “${period}”${problem ? `. ${problem}` : ": too many customers were lost."}`;
+function whyNot({ servers, period, problem, losses = "" }) {
+  const why = problem
+    ? `the day ended during “${period}”. ${problem}`
+    : `too many customers were lost. ${losses}`;
+  return `With ${servers} servers, ${why}`;
 }
 
 function inWords({ last, before }) {
@@ -55,9 +58,9 @@ export class Challenge {
   );
   searching = null; // an AbortController
 
-  /** `about` is from kvlab/web/publish/challenge_rules.py. `tryDay(servers, options)` returns how that day ends for the `text`. */
-  constructor(about, text, tryDay) {
-    Object.assign(this, { about, text, tryDay });
+  /** `about` is from kvlab/web/publish/challenge_rules.py. `simulateDay(servers, options)` returns how that day ends for the `text`. */
+  constructor(about, text, simulateDay) {
+    Object.assign(this, { about, text, simulateDay });
     this.element = element(
       "section",
       "kv-challenge",
@@ -120,9 +123,9 @@ export class Challenge {
     let [last, before] = [];
     for (const servers of this.about.sizes) {
       before = last;
-      this.said.textContent = `Trying ${servers} servers … ${before ? whyNot(before) : ""}`;
+      this.said.textContent = `Trying ${servers} servers … ${before ? `${before.servers} don't get through.` : ""}`;
       hear({ share_done: 0, period: "" });
-      last = await this.tryDay(servers, { signal, hear });
+      last = await this.simulateDay(servers, { signal, hear });
       if (last.is_through) break;
     }
     return { last, before };

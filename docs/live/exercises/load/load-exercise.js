@@ -78,8 +78,8 @@ export class LoadExercise extends OptionalExercise {
   passed() {
     super.passed();
     const text = this.editor.getValue();
-    const tryDay = (servers, options) => this.askAbout(text, "busy_day", { servers }, options);
-    this.challenge = new Challenge(this.about.challenge, text, tryDay);
+    const simulateDay = (servers, options) => this.askAbout(text, "simulate_day", { servers }, options);
+    this.challenge = new Challenge(this.about.challenge, text, simulateDay);
     this.$(".kv-extras").prepend(this.challenge.element);
   }
 

@@ -20,7 +20,7 @@ function entryOf(text) {
 /** Return whether exactly this text has passed all checks. */
 export const hasPassed = (text) => entryOf(text) !== null;
 
-/** Return the result of exactly this text, if it has one: its `last` Attempt, and the one `before` that. */
+/** Return the result of exactly this text, if it has one: its `last` DayAttempt, and the one `before` that. */
 export const resultOf = (text) => entryOf(text)?.result;
 
 /** Note that this text has passed. It keeps the result that it has. */

@@ -1,10 +1,11 @@
-"""An optional step, such as mydb-grows. It lies on top of the finale's page, and leads back there."""
+"""An optional step, such as mydb-grows. It lies on top of the finale or its lesson, and leads back there."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
-from kvlab.course.finale import newest_step, next_optional_step
+from kvlab.course.curriculum import BLACK_FRIDAY
+from kvlab.course.finale import newest_step, optional_steps_left
 from kvlab.course.mydb.step import MydbStep
 from kvlab.course.workspace import Workspace
 from kvlab.errors import UserError
@@ -21,8 +22,13 @@ class OptionalStepPage(MydbPage):
         super().__init__(context, mine, of)
         self.keys |= {"s": ("skip", self._leave)}  # the book's own key would skip the whole finale
 
+    @property
+    def _is_on_its_lesson(self) -> bool:
+        return self._context.lesson == BLACK_FRIDAY.title
+
     def _skip_button(self) -> Button:
-        return Button("Skip it", CallPage(self._leave), "Go back to the finale.", optional=True)
+        about = f"Go back to the {'lesson' if self._is_on_its_lesson else 'finale'}."
+        return Button("Skip it", CallPage(self._leave), about, optional=True)
 
     def _done_sentence(self) -> str:
         newest = newest_step({**self._context.reader.noted, (self._task.key, "build"): ""})
@@ -32,8 +38,10 @@ class OptionalStepPage(MydbPage):
 
     def _ways_on(self) -> list[Block]:
         noted = {**self._context.reader.noted, (self._task.key, "build"): ""}
-        about = "It has another optional step." if next_optional_step(noted) else "The fuzzer is next."
+        about = "It has another optional step." if optional_steps_left(noted) else "The fuzzer is next."
         back = Button("Back to the finale", CallPage(self._leave), about)
+        if self._is_on_its_lesson:
+            back = Button("Back to the lesson", CallPage(self._leave))
         if not self._of.has_challenge:
             return [back]
         return [Button(TITLE, CallPage(self._challenge), "A challenge, without points."), back]

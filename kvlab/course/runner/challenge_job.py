@@ -9,7 +9,7 @@ from pathlib import Path
 
 from kvlab.course import restrictions
 from kvlab.course.digests import digest
-from kvlab.course.finale.fewest_servers import search
+from kvlab.course.finale.fewest_servers import find_fewest_servers
 from kvlab.course.runner.answer_file import Answer
 from kvlab.course.runner.job import CheckOptions
 from kvlab.course.runner.tampering import TamperCheck
@@ -32,12 +32,12 @@ def run_challenge(
             return Challenge(problem=CHANGED)
         try:
             with restrictions.around(piece) if options.restricted else nullcontext():
-                for attempt in search(piece):
+                for attempt in find_fewest_servers(piece):
                     if os.getppid() != parent:  # it was killed, so it couldn't end this process
                         break
                     if attempt.is_over:
                         tamper_check.check(piece)
-                    found = found.after(attempt)
+                    found = found.with_attempt(attempt)
                     on_answer(Answer(status=CheckStatus(attempt=attempt)))
         except PieceError as error:
             return Challenge(problem=error.what)
