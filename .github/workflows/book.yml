@@ -27,6 +27,8 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-python@v6
         with: { python-version: "3.13" }
+      - uses: actions/setup-node@v6
+        with: { node-version: "26" }
       - uses: actions/cache@v5
         with: { path: build/engine, key: "engine-${{ hashFiles('kvlab/web/publish/bundle/pack.py', 'constraints.txt') }}" }
       - id: pages

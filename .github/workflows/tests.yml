@@ -46,6 +46,8 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-python@v6
         with: { python-version: "${{ matrix.versions == 'lowest' && '3.11' || '3.13' }}" }
+      - uses: actions/setup-node@v6
+        with: { node-version: "26" }
       - run: bash .ci/run test-site
 
   # Each run has other seeds. The log has the first one: `make sweep SEED=...` repeats them.

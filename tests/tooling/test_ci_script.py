@@ -16,7 +16,7 @@ pytestmark = pytest.mark.processes
 
 RUN = Path(__file__).parents[2] / ".ci" / "run"
 
-GITHUB_HAS = ["make", "git", "curl", "python3", "chromium", "firefox", "Xvfb"]
+GITHUB_HAS = ["make", "git", "curl", "python3", "node", "chromium", "firefox", "Xvfb"]
 UBUNTU = {
     "tmux": "tmux",
     "redis-tools": "redis-cli redis-benchmark",
