@@ -17,7 +17,7 @@ VENV := .venv
 # Always `python -m`, never the scripts beside it: those hold an absolute path, and break when the folder moves.
 RUN := $(VENV)/bin/python -m
 READY := $(VENV)/.ready
-CANDIDATES := $(or $(PYTHON),python3.15 python3.14 python3.13 python3.12 python3.11 python3 python)
+CANDIDATES := $(or $(PYTHON),python3.15 python3.14 python3 python)
 
 # What turns docs/ into pages. Zensical will replace mkdocs and its theme one day. It reads the same mkdocs.yml,
 # but doesn't follow the link docs/chapters, so it gets a copy without links.
@@ -36,7 +36,7 @@ BIOME := @biomejs/biome@2.6.11
 # In containers Python is often told not to keep what it has compiled; each node would then compile kvlab again.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: help lab test test-rest test-newest test-all sweep sweep-seeds sweep-load coverage generated lint lint-scripts check bench site zensical read test-site clean
+.PHONY: help lab test test-rest test-oldest test-all sweep sweep-seeds sweep-load coverage generated lint lint-scripts check bench site zensical read test-site clean
 
 help:  ## this list
 	@grep -hE '^[a-z-]+:.*## ' Makefile | sed -E 's/^([a-z-]+):.*## (.*)/  make \1	\2/'
@@ -64,16 +64,17 @@ BY_VERSION := tests/explain/values \
 	tests/design/test_infinite_loop_location.py tests/design/test_loading.py \
 	tests/course/test_debug_design.py tests/course/test_debugger_pytest_mypy.py tests/script/test_debugger.py \
 	tests/design/test_ide_debugger.py tests/*/test_asyncio_*.py tests/design/test_timers_and_tasks.py \
-	tests/script/test_both_worlds.py tests/design/disk
-NEWEST := $(VENV)/newest
+	tests/script/test_both_worlds.py tests/design/disk \
+	tests/grade/test_ambiguous_submissions.py::test_older_python_gives_no_zero_for_newer_syntax
+OLDEST := $(VENV)/oldest
 
-test-newest: $(READY)  ## repeat the tests that depend on Python's version, on the newest one that we can get
-	@set -e; python=$$(bash .ci/newest-python $(VENV)/bin/python "$$PWD/$(VENV)/conda" $(CANDIDATES)); \
+test-oldest: $(READY)  ## repeat the tests that depend on Python's version, on 3.14
+	@set -e; python=$$(bash .ci/find-python 3.14 "$$PWD/$(VENV)/conda"); \
 	[ -n "$$python" ] || exit 0; \
 	echo "Repeating tests on $$("$$python" --version)."; \
-	"$$python" -m venv --clear $(NEWEST); \
-	$(NEWEST)/bin/python -m pip install --quiet --disable-pip-version-check --no-compile -c constraints.txt -e '.[dev]'; \
-	$(NEWEST)/bin/python -m pytest -n 2 $(or $(ARGS),$(BY_VERSION))
+	"$$python" -m venv --clear $(OLDEST); \
+	$(OLDEST)/bin/python -m pip install --quiet --disable-pip-version-check --no-compile -c constraints.txt -e '.[dev]'; \
+	$(OLDEST)/bin/python -m pytest -n 2 $(or $(ARGS),$(BY_VERSION))
 
 test-all: check  ## lint, types and all tests but the site's
 	$(RUN) pytest $(ARGS)
@@ -159,16 +160,16 @@ clean:  ## remove .venv and everything else that can be made again
 $(READY): pyproject.toml constraints.txt
 	@echo 'Setting up .venv, once: some 50 packages, half a minute to a few minutes.'
 	@rm -rf $(VENV)
-	@fits='import sys; sys.exit(sys.version_info < (3, 11))'; \
+	@fits='import sys; sys.exit(sys.version_info < (3, 14))'; \
 	if [ -z '$(PYTHON)' ] && command -v uv >/dev/null 2>&1; then \
-	  uv venv --quiet --no-project --python '>=3.11' $(VENV) || exit 1; \
+	  uv venv --quiet --no-project --python '>=3.14' $(VENV) || exit 1; \
 	else \
 	  found=; for python in $(CANDIDATES); do \
 	    if "$$python" -c "$$fits" >/dev/null 2>&1; then found=$$python; break; fi; \
 	  done; \
 	  if [ -z "$$found" ]; then \
-	    echo 'kvlab needs Python 3.11 or newer. None of these is: $(CANDIDATES).' >&2; \
-	    echo 'Install one, or uv (which brings its own); or name one: make lab PYTHON=/path/to/python3.12' >&2; \
+	    echo 'kvlab needs Python 3.14 or newer. None of these is: $(CANDIDATES).' >&2; \
+	    echo 'Install one, or uv (which brings its own); or name one: make lab PYTHON=/path/to/python3.15' >&2; \
 	    exit 1; \
 	  fi; \
 	  "$$found" -m venv $(VENV) || { \

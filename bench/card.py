@@ -80,7 +80,7 @@ async def _send(client: Redis, *command: object) -> tuple[Outcome, object]:
         return Outcome.OK, await client.execute_command(*command)  # type: ignore[no-untyped-call]
     except redis.ResponseError as error:
         return Outcome(str(error).split()[0].lower()), None
-    except (redis.ConnectionError, redis.TimeoutError):
+    except redis.ConnectionError, redis.TimeoutError:
         return Outcome.UNKNOWN, None
 
 

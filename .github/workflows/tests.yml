@@ -24,8 +24,8 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { python: "3.13", versions: pinned }
-          - { python: "3.11", versions: lowest }
+          - { python: "3.15", versions: pinned }
+          - { python: "3.14", versions: lowest }
           - { python: "3.15", versions: newest }
     env: { PYTHON: python3, VERSIONS: "${{ matrix.versions }}" }
     steps:
@@ -45,7 +45,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-python@v6
-        with: { python-version: "${{ matrix.versions == 'lowest' && '3.11' || '3.13' }}" }
+        with: { python-version: "${{ matrix.versions == 'lowest' && '3.14' || '3.15' }}" }
       - uses: actions/setup-node@v6
         with: { node-version: "26" }
       - run: bash .ci/run test-site
@@ -59,7 +59,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-python@v6
-        with: { python-version: "3.13" }
+        with: { python-version: "3.15" }
       - run: bash .ci/run sweep
 
   macos:
@@ -70,7 +70,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-python@v6
-        with: { python-version: "3.13" }
+        with: { python-version: "3.15" }
       - run: brew install redis tmux
       # Without one of these, its tests would be skipped.
       - run: for program in redis-server redis-cli redis-benchmark tmux curl git; do which "$program"; done

@@ -31,6 +31,7 @@ from packaging.requirements import Requirement
 from kvlab.cli.terminal.output import styled
 from kvlab.config import NODES_MAX
 from kvlab.text.wrapping import wrapped
+from kvlab.usercode.load_file import NEWEST_PYTHON
 from kvlab.version import exact_version
 from kvlab.world.log_folders import left_behind, remove
 from kvlab.world.process.loopback import open_port
@@ -40,7 +41,6 @@ from kvlab.world.process.socket_owner import kernel_tells
 if TYPE_CHECKING:
     import psutil
 
-NEWEST_PYTHON = (3, 15)  # that the tests have run on
 NODE_MODULE = "kvlab.world.process.node"
 """The module that a node's process runs. We find leftover nodes by this name."""
 
@@ -83,8 +83,8 @@ def failed(check: str, says: str, fix: str) -> Diagnosis:
 
 def check_python(version: tuple[int, int] = sys.version_info[:2]) -> Diagnosis:
     says = f"{version[0]}.{version[1]}, at {sys.executable}"
-    if version < (3, 11):
-        return failed("python", says, "use Python 3.11 or newer. With uv: `uv run --python 3.14 kvlab`")
+    if version < (3, 14):
+        return failed("python", says, "use Python 3.14 or newer. With uv: `uv run --python 3.15 kvlab`")
     if version > NEWEST_PYTHON:
         newest = ".".join(map(str, NEWEST_PYTHON))
         return warning("python", f"{says}, is newer than this kvlab", f"if something fails, try {newest}")
@@ -99,8 +99,8 @@ def check_optimized(built_with: str | None, folder: str = sys.base_prefix) -> Di
     if built_with is None or "--enable-optimizations" in built_with or folder == "/usr":
         return ok("optimized", "this Python was built with optimizations")
     says = "this Python was built without optimizations, so kvlab runs about a fifth slower"
-    pyenv = "`PYTHON_CONFIGURE_OPTS=--enable-optimizations pyenv install --force 3.14`"
-    return warning("optimized", says, f"with uv: `uv venv --python 3.14`. With pyenv: {pyenv}")
+    pyenv = "`PYTHON_CONFIGURE_OPTS=--enable-optimizations pyenv install --force 3.15`"
+    return warning("optimized", says, f"with uv: `uv venv --python 3.15`. With pyenv: {pyenv}")
 
 
 def own_requirements() -> list[str]:

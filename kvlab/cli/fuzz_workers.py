@@ -87,7 +87,7 @@ class _Workers:
                 try:
                     self._assign()
                     self._receive()
-                except (EOFError, OSError):
+                except EOFError, OSError:
                     raise KvlabError("a worker of the fuzzer has died. Is the memory full?") from None
             message = self._received[seed].popleft()
             if message is None:

@@ -95,7 +95,7 @@ def _failed_milestones(of: Exercise, piece: Path, earlier: str) -> tuple[str, ..
     return tuple(one.name for one in verdict.progress.milestones if not one.passed)
 
 
-def _questions(of: Exercise, text: str, wanted: Wanted) -> Generator[ChoiceQuestion, None, None]:
+def _questions(of: Exercise, text: str, wanted: Wanted) -> Generator[ChoiceQuestion]:
     """The others are searched while you think about the first."""
     say(SEARCHING, err=True)
     first = search_in_a_process(of, text, replace(wanted, count=1))

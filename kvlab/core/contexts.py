@@ -34,7 +34,7 @@ def context_of(opaque: bytes) -> Context:
         return NOTHING
     try:
         context = _decoder.decode(b64decode(opaque, validate=True))
-    except (ValueError, RecursionError, msgspec.MsgspecError):
+    except ValueError, RecursionError, msgspec.MsgspecError:
         context = None
     if context is None or not sound(context):
         raise BadContext(

@@ -29,7 +29,7 @@ class Belief(StrEnum):
 
 
 ALIVE = Belief.ALIVE
-"""Nearly every opinion. In Python 3.11, it takes longer to look it up in its class than to form it."""
+"""Nearly every opinion. A global name is the quickest to look up."""
 
 
 class Detector(Protocol):

@@ -69,8 +69,7 @@ def _is_debugged() -> bool:
     Coverage and profilers trace too. So we look for pdb's relatives, and for the debugger of PyCharm and
     VS Code.
     """
-    monitoring = getattr(sys, "monitoring", None)  # debuggers may use it from Python 3.12 on
-    if monitoring and monitoring.get_tool(monitoring.DEBUGGER_ID):
+    if sys.monitoring.get_tool(sys.monitoring.DEBUGGER_ID):
         return True
     if (tracer := sys.gettrace()) is None:
         return False

@@ -32,7 +32,7 @@ def code_digest(text: str) -> str:
             tree = ast.parse(text)
         used = {node.id for node in ast.walk(tree) if isinstance(node, ast.Name)}
         return digest(_describe(tree, used))
-    except (SyntaxError, ValueError, RecursionError, MemoryError):
+    except SyntaxError, ValueError, RecursionError, MemoryError:
         return digest(" ".join(text.split()))
 
 

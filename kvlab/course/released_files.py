@@ -149,7 +149,7 @@ def docstring_digests(text: str) -> frozenset[str]:
     """Return the hashes of this code's docstrings (of "" for a missing one). Empty if it can't be parsed."""
     try:
         nodes = ast.walk(ast.parse(text))
-    except (SyntaxError, ValueError):
+    except SyntaxError, ValueError:
         return frozenset()
     kinds = ast.Module, ast.ClassDef, ast.FunctionDef, ast.AsyncFunctionDef
     return frozenset(digest(ast.get_docstring(node) or "") for node in nodes if isinstance(node, kinds))

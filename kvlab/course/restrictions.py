@@ -46,7 +46,7 @@ def check_imports(exercise: Exercise, path: Path) -> None:
     """
     try:
         tree = ast.parse(read_text(path))
-    except (OSError, SyntaxError, ValueError):
+    except OSError, SyntaxError, ValueError:
         return  # reported when the piece is loaded
     places = exercise.puts.values()
     allowed = {given.__name__, *(f"{given.__name__}.{part}" for part in given.__all__)}

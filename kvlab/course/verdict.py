@@ -205,7 +205,7 @@ class Checkpoint(msgspec.Struct, frozen=True):
         """Decode a checkpoint. Return an empty one if the JSON is damaged, or from a newer kvlab."""
         try:
             return replace(msgspec.json.decode(stored, type=cls), format=2)
-        except (msgspec.DecodeError, UnicodeError):
+        except msgspec.DecodeError, UnicodeError:
             return cls()
 
 

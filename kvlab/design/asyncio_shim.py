@@ -2,14 +2,14 @@
 
 Where Python's versions differ, these follow 3.15, so they do the same on every version.
 
-Deviation: locks and queues are Python's own. docs/node.md says how they differ between versions.
+Deviation: locks and queues are Python's own.
 """
 
 from __future__ import annotations
 
 import asyncio
 import inspect
-from collections.abc import Awaitable, Iterable, Iterator
+from collections.abc import Awaitable, Iterable
 from typing import Any
 
 from kvlab.design.event_loop import NodeLoop, awaited
@@ -85,8 +85,6 @@ class Asyncio:
 
     async def wait(self, futures: Iterable[asyncio.Future[Any]], **options: Any) -> object:
         self._loop.tasks.count()  # it may take no time, so a loop around it would keep the time from passing
-        if isinstance(futures, Iterator):  # Python 3.11 takes a generator for a coroutine
-            futures = list(futures)
         return await asyncio.wait(futures, **options)
 
     def as_completed(self, works: Iterable[Awaitable[Any]], *, timeout: float | None = None) -> object:

@@ -160,7 +160,7 @@ class Callback:
         self._host.later(awaited(self._work))
 
     @types.coroutine
-    def _step(self) -> Generator[Any, None, None]:
+    def _step(self) -> Generator[Any]:
         yield from ()
         try:
             self._function(*self._args)

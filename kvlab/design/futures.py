@@ -169,7 +169,7 @@ class Task(Outcome):
             self._work.close()
 
     @types.coroutine
-    def _to_its_outcome(self) -> Generator[Any, None, None]:
+    def _to_its_outcome(self) -> Generator[Any]:
         try:
             result = yield from self.steps()
         except asyncio.CancelledError as error:

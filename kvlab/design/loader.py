@@ -54,7 +54,7 @@ def _assigns_a_stage(text: str) -> bool:
     """Return whether a file has the statement `STAGE = Stage(...)`."""
     try:
         top = statements(text)
-    except (SyntaxError, ValueError):
+    except SyntaxError, ValueError:
         return False  # running the file reports it
     for statement in top:
         match statement:

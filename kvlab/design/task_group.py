@@ -1,7 +1,6 @@
 """The TaskGroup that a design gets from `asyncio`.
 
-asyncio's own depends on the version. Before Python 3.13, a failed group can leave its parent task with a
-request to cancel. An `asyncio.timeout` around it then raises CancelledError instead of TimeoutError.
+asyncio's own depends on the version of Python, and a verdict must not.
 """
 
 from __future__ import annotations

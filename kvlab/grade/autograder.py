@@ -18,15 +18,15 @@ from kvlab import __version__
 from kvlab.course.exercise_interface import Exercise
 from kvlab.design.examples import example
 from kvlab.errors import UserError
-from kvlab.grade.batch import SITE_PYTHON
 from kvlab.grade.one_submission import Settings
 from kvlab.grade.tracks import one_for_each_chapter
 from kvlab.script.find_demos import chapters_folder
+from kvlab.usercode.load_file import NEWEST_PYTHON
 
-_PYTHON = "{}.{}".format(*SITE_PYTHON)
+_PYTHON = "{}.{}".format(*NEWEST_PYTHON)
 
 # Gradescope unpacks the zip to /autograder/source and runs setup.sh once. For each submission, it runs a copy
-# of run_autograder in /autograder. The Python of its Ubuntu is too old for what the site accepts.
+# of run_autograder in /autograder. The Python of its Ubuntu is too old for kvlab.
 _SETUP = """\
 #!/usr/bin/env bash
 # Install kvlab into an environment of its own.

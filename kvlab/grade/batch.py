@@ -28,11 +28,10 @@ from kvlab.errors import KvlabError, listed
 from kvlab.explain.counterexample import Counterexample
 from kvlab.grade.similarity import syntax_error
 from kvlab.grade.submissions import Submission
-from kvlab.usercode.load_file import NEW_SYNTAX, described
+from kvlab.usercode.load_file import NEW_SYNTAX, NEWEST_PYTHON, described
 from kvlab.version import exact_version
 from kvlab.world.print_capture import Prints
 
-SITE_PYTHON = (3, 14)
 _SEED = re.compile(r" seed=\d+|(?<=\be)\d+\b")
 """Where a run has its seed: in the first line, and in the last value of the fuzzer, such as e4711."""
 
@@ -175,7 +174,7 @@ def grader_version() -> tuple[str, str]:
 def _saved(path: Path) -> Verdict | None:
     try:
         return decode_verdict(path.read_bytes())
-    except (OSError, msgspec.MsgspecError, RecursionError):
+    except OSError, msgspec.MsgspecError, RecursionError:
         return None
 
 
@@ -184,9 +183,9 @@ def _grade(text: bytes, chapter: Exercise, to: Path, limits: Limits) -> Verdict 
     verdict = _check(text, chapter, limits)
     if verdict.accident:
         verdict = _check(text, chapter, limits)
-    if verdict.problem and sys.version_info < SITE_PYTHON and NEW_SYNTAX.search(syntax_error(text)):
-        said = "this Python can't read line {}, but the site's may. Grade with Python {}.{}"
-        return replace(verdict, accident=said.format(verdict.problem.line, *SITE_PYTHON))
+    if verdict.problem and sys.version_info < NEWEST_PYTHON and NEW_SYNTAX.search(syntax_error(text)):
+        said = "this Python can't read line {}, but a newer one may. Grade with Python {}.{}"
+        return replace(verdict, accident=said.format(verdict.problem.line, *NEWEST_PYTHON))
     if _no_grade(verdict):
         return verdict
     _save(verdict, to)

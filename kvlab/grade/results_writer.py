@@ -22,7 +22,7 @@ class Results:
         """The same for files without a digest. Version 0.2 saved none for its reports."""
         try:
             saved = msgspec.json.decode(self._path.read_bytes(), type=dict[str, str])
-        except (OSError, msgspec.MsgspecError):
+        except OSError, msgspec.MsgspecError:
             saved = {}
         self._written = {os.fsdecode(name.encode()): digest for name, digest in saved.items()}
 

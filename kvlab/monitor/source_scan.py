@@ -27,7 +27,7 @@ def string_literals_in(path: Path) -> set[str]:
 def _nodes_in(path: Path) -> list[ast.AST] | None:
     try:
         return list(ast.walk(ast.parse(path.read_bytes())))
-    except (OSError, SyntaxError, ValueError):  # the reader has changed it since the start
+    except OSError, SyntaxError, ValueError:  # the reader has changed it since the start
         return None
 
 

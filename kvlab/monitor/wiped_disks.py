@@ -63,6 +63,6 @@ def _texts_in(table: str, name: bytes) -> list[bytes]:
         return [name]
     try:
         row = literal_eval(name.decode())
-    except (ValueError, SyntaxError):  # an object of the design's own class
+    except ValueError, SyntaxError:  # an object of the design's own class
         return []
     return [to_bytes(part) for part in (row if isinstance(row, tuple) else (row,)) if isinstance(part, str)]

@@ -29,7 +29,7 @@ class CallSession(ScriptSession):
         """Do this work. If it fails or is canceled, wind up the commands that it has left."""
         try:
             return await work()
-        except (Exception, asyncio.CancelledError):
+        except Exception, asyncio.CancelledError:
             while self._begun:
                 self.loading.clear()
                 for task, only_waits in self._begun.items():

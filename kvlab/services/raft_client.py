@@ -62,7 +62,7 @@ class LeaderClient:
         """Return the leader's value. Raises NoLeader."""
         try:
             return (await self.ask(lambda term: Read(key, term))).copy
-        except (NoLeader, NotCommitted):
+        except NoLeader, NotCommitted:
             me, leader = self.env.me, self.election.leader
             what = f"{me} has asked {leader}, and got no value in time. Its own value may be old"
             if leader in (None, me):

@@ -229,7 +229,7 @@ class Lead:
     async def _ask(self, follower: Follower, request: Append | Restore, number: int, wait_ms: float) -> None:
         try:
             answer = await self.env.ask(follower.node, request, wait_ms)
-        except (PeerSilent, PeerRefused):  # a follower that refuses has reported the reason itself
+        except PeerSilent, PeerRefused:  # a follower that refuses has reported the reason itself
             return  # when it answers a heartbeat, it gets the same again
         self.env.call_for(NO_OP, self.election.hear, answer.term)
         if not self.over:

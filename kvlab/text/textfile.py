@@ -50,7 +50,7 @@ def text_of(data: bytes) -> str:
         if plain is data:
             encoding, _ = tokenize.detect_encoding(io.BytesIO(data).readline)
         text = plain.decode(encoding)
-    except (SyntaxError, LookupError, UnicodeError):  # the first two lines aren't UTF-8, or name no alphabet
+    except SyntaxError, LookupError, UnicodeError:  # the first two lines aren't UTF-8, or name no alphabet
         text = plain.decode("cp1252", "replace")
     return text.replace("\r\n", "\n").replace("\r", "\n")
 

@@ -21,8 +21,10 @@ from kvlab import errors
 from kvlab.text.textfile import read_text, source_of
 from kvlab.usercode.own_logging import with_own_logging
 
-NEW_SYNTAX = re.compile(r"""f-string|\b[ft]["']|\btype \w+.*=|\b(def|class) \w+\[|\bexcept [^(]+,""")
-"""What Python 3.12 to 3.14 have added: quotes in f-strings, t-strings, type parameters, and `except A, B`."""
+NEWEST_PYTHON = (3, 15)
+"""The newest that the tests have run on."""
+NEW_SYNTAX = re.compile(r"\blazy +(import|from)\b|unpacking cannot be used in (dict )?comprehension")
+"""What it has added, in a line or in its error: lazy imports, and `*` or `**` in a comprehension."""
 ERROR_MAX = 1000
 """Characters of an error's text to keep."""
 
@@ -209,7 +211,7 @@ def _raised(error: BaseException) -> str:
 def _no_python(error: SyntaxError) -> str:
     """Explain a syntax error. Name the version of Python only if a newer one may be able to read the line."""
     shown = (error.text or "").strip()
-    may_be_new = NEW_SYNTAX.search(f"{error.msg} {shown}")
+    may_be_new = sys.version_info < NEWEST_PYTHON and NEW_SYNTAX.search(f"{error.msg} {shown}")
     python = "Python {}.{}".format(*sys.version_info) if may_be_new else "Python"
     said = f"{python} can't read this: {error.msg}"
     if error.msg.startswith("unterminated triple-quoted"):

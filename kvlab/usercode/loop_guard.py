@@ -20,7 +20,7 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 from traceback import walk_stack
 from types import CodeType, FrameType
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from kvlab.usercode.load_file import PieceFailed
 
@@ -83,7 +83,6 @@ class Endless(BaseException):
         super().__init__(str(self.error))
 
 
-_monitoring: Any = getattr(sys, "monitoring", None)  # from Python 3.12 on
 _TOOL = 4
 """The guard's number in sys.monitoring. Debuggers, coverage and profilers have 0, 1 and 2."""
 
@@ -105,7 +104,7 @@ class Guard:
 
         `limit_s`: the most time for everything after `begin`, even if each call returns.
 
-        Without `signals`, the guard needs Python 3.12, and only notices code that jumps or calls.
+        Without `signals`, the guard only notices code that jumps or calls.
         """
         self._signals, self._due_s = signals, 0.0
         self._limit_s, self._passed_s = limit_s, 0.0
@@ -151,7 +150,7 @@ class Guard:
                 _raise_in(thread, error)
 
     def _watch_jumps(self) -> None:
-        if _monitoring.get_tool(_TOOL) is not None:
+        if sys.monitoring.get_tool(_TOOL) is not None:
             self._undo.append(bool)
             return
 
@@ -163,7 +162,7 @@ class Guard:
                 skips -= 1
                 return None
             if code.co_filename not in self._files:
-                return _monitoring.DISABLE
+                return sys.monitoring.DISABLE
             before_s, looked_s = looked_s, time.perf_counter()
             skips = SKIPPED_JUMPS if looked_s - before_s < QUICK_JUMPS_S else 0
             if looked_s >= self._due_s:
@@ -171,18 +170,18 @@ class Guard:
                 self._tick(0, sys._getframe(1))
             return None
 
-        _monitoring.use_tool_id(_TOOL, "kvlab")
-        events = _monitoring.events.JUMP, _monitoring.events.PY_START
+        sys.monitoring.use_tool_id(_TOOL, "kvlab")
+        events = sys.monitoring.events.JUMP, sys.monitoring.events.PY_START
         for event in events:
-            _monitoring.register_callback(_TOOL, event, look)
-        _monitoring.set_events(_TOOL, sum(events))
-        _monitoring.restart_events()  # an earlier guard disabled them in other files
+            sys.monitoring.register_callback(_TOOL, event, look)
+        sys.monitoring.set_events(_TOOL, sum(events))
+        sys.monitoring.restart_events()  # an earlier guard disabled them in other files
         self._due_s = time.perf_counter() + self._tick_s
         self._undo.append(self._end_jumps)
 
     def _end_jumps(self) -> None:
-        _monitoring.set_events(_TOOL, 0)
-        _monitoring.free_tool_id(_TOOL)
+        sys.monitoring.set_events(_TOOL, 0)
+        sys.monitoring.free_tool_id(_TOOL)
 
     def begin(self) -> None:
         """Start to count the time again."""

@@ -39,7 +39,7 @@ class Syntax:
                 compile(text, "<editor>", "exec", dont_inherit=True)
         except SyntaxError as error:
             return Mistake(error.msg, error.lineno or 1, max(error.offset or 1, 1))
-        except (ValueError, RecursionError, MemoryError):
+        except ValueError, RecursionError, MemoryError:
             pass  # these have no line to mark. Check explains them
         return None
 
@@ -54,7 +54,7 @@ class Syntax:
         try:
             with warnings.catch_warnings(action="ignore"):
                 messages = Checker(ast.parse(text), withDoctest=False).messages
-        except (SyntaxError, ValueError, RecursionError, MemoryError):
+        except SyntaxError, ValueError, RecursionError, MemoryError:
             return []  # Check explains these
         rows = re.split(r"\r\n|\r|\n", text)
         found = {

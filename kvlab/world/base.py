@@ -162,8 +162,7 @@ class BaseWorld(ABC):
 
     def up(self) -> list[NodeId]:
         """Return the nodes that are up."""
-        up = NodeState.UP  # a load asks for each request, and in Python 3.11 this lookup is slow
-        return [name for name, info in self.nodes.items() if info.state is up]
+        return [name for name, info in self.nodes.items() if info.state is NodeState.UP]
 
     def _zone_of(self, node: NodeId) -> str:
         return self.nodes[node].member.zone if node in self.nodes else ""

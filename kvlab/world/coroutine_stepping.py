@@ -39,7 +39,7 @@ class Incoming(Generic[T]):
 
     def __init__(self, expected: int, loop: asyncio.AbstractEventLoop | None = None) -> None:
         self._expected = expected
-        self._loop = loop or asyncio.get_running_loop()  # before Python 3.12, looking it up is a system call
+        self._loop = loop or asyncio.get_running_loop()
         self._here: list[T] = []
         self._waiting: asyncio.Future[None] | None = None
 

@@ -72,7 +72,7 @@ def _maker_lives(path: Path) -> bool:
     try:
         born = psutil.Process(int(name[1])).create_time()
         return bool(born <= path.stat().st_mtime + REUSE_S)
-    except (psutil.NoSuchProcess, OSError):
+    except psutil.NoSuchProcess, OSError:
         return False
     except psutil.AccessDenied:
         return True  # the process exists, and that's all we can find out

@@ -180,7 +180,7 @@ class MemberRestart(BaseWorld):
         reasons: dict[NodeId, str] = {}
         try:
             await self._launch_all(infos)
-        except (KvlabError, OSError):
+        except KvlabError, OSError:
             # The error is about one node, and others may not have had their turn.
             reasons = await self._start_each([info for info in infos if info.state is NodeState.STARTING])
         if not reasons:

@@ -49,7 +49,7 @@ def test_clone_without_an_installation_is_a_warning() -> None:
 
 @pytest.mark.parametrize(
     ("version", "verdict"),
-    [((3, 10), Health.FAILED), ((3, 11), Health.OK), ((3, 15), Health.OK), ((3, 16), Health.WARNING)],
+    [((3, 13), Health.FAILED), ((3, 14), Health.OK), ((3, 15), Health.OK), ((3, 16), Health.WARNING)],
 )
 def test_python_is_new_enough_and_tested(version: tuple[int, int], verdict: Health) -> None:
     assert doctor.check_python(version).verdict is verdict

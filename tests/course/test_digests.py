@@ -26,7 +26,7 @@ class Cart(dict, metaclass=type):
 
 
 def test_digest_is_the_one_that_workspaces_have_stored():
-    assert code_digest(SAMPLE) == "803c6dfe6032"  # from Python 3.11, 3.12 and 3.14
+    assert code_digest(SAMPLE) == "803c6dfe6032"  # on each version of Python
 
 
 @pytest.mark.parametrize(

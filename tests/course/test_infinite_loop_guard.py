@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import sys
 import time
 from itertools import count
 from pathlib import Path
@@ -50,16 +49,7 @@ def theirs(tmp_path: Path) -> ModuleType:
     return execute(path, "theirs")
 
 
-with_and_without_signals = pytest.mark.parametrize(
-    "signals",
-    [
-        True,
-        pytest.param(
-            False,
-            marks=pytest.mark.skipif(sys.version_info < (3, 12), reason="needs Python 3.12"),
-        ),
-    ],
-)
+with_and_without_signals = pytest.mark.parametrize("signals", [True, False])
 
 
 @with_and_without_signals

@@ -16,8 +16,7 @@ from tests.design import asyncio_programs
 from tests.design.asyncio_programs import NEVER, PROGRAMS, said_by
 
 WITHOUT_ARGUMENTS = ("raise", "set", "wait", "put", "get", "resolve", "future", "notify", "notified")
-BLOCKS_WITH_A_LIMIT = ("timeout", "wait_for") if sys.version_info >= (3, 12) else ("timeout",)
-"""The `wait_for` of Python 3.11 takes more turns of the loop than ours."""
+BLOCKS_WITH_A_LIMIT = ("timeout", "wait_for")
 HAS_OUR_ASYNCIO = sys.version_info >= (3, 15, 1)
 SAID_BY_OUR_ASYNCIO = {
     "wait_takes_a_generator": [2],

@@ -1,6 +1,5 @@
-"""The guard of a browser. It needs `sys.monitoring`, so a stand-in lets Python 3.11 test it too."""
+"""The guard of a browser. With a stand-in for `sys.monitoring`, a test decides when it looks."""
 
-import runpy
 import sys
 import time
 from itertools import count
@@ -54,15 +53,16 @@ LOOP = compile("for _ in turns: jump()", "mine.py", "exec")
 def browser(monkeypatch):
     """Each look at the clock takes half a tick."""
     monitoring = Monitoring()
-    monkeypatch.setattr(sys, "monitoring", monitoring, raising=False)
+    monkeypatch.setattr(sys, "monitoring", monitoring)
     monkeypatch.setattr(time, "perf_counter", count(0, loop_guard.TICK_S / 2).__next__)
     monkeypatch.setattr(time, "process_time", float)
-    made = runpy.run_path(loop_guard.__file__)["Guard"]
 
     def loop(turns):
         exec(LOOP, {"turns": turns, "jump": lambda: monitoring.jump(LOOP)})
 
-    return SimpleNamespace(monitoring=monitoring, guard=lambda file: made([file], signals=False), loop=loop)
+    return SimpleNamespace(
+        monitoring=monitoring, guard=lambda file: loop_guard.Guard([file], signals=False), loop=loop
+    )
 
 
 def test_guard_ends_a_loop_after_its_ticks_and_then_gives_the_tool_back(browser):

@@ -12,6 +12,8 @@ from kvlab.design.loader import declared
 from kvlab.promises import Fault
 from kvlab.usercode.load_file import PieceError, execute
 
+OLD_PYTHON = "Python 3.14" if sys.version_info < (3, 15) else "Python"
+
 
 @pytest.mark.parametrize(
     ("text", "line", "ending"),
@@ -20,7 +22,7 @@ from kvlab.usercode.load_file import PieceError, execute
         ("raise ModuleNotFoundError('gone')", 1, "loading this file raises ModuleNotFoundError: gone"),
         ("raise KeyError", 1, "loading this file raises KeyError"),
         ("if True:\n    one = = 1", 2, "Python can't read this: invalid syntax\n    one = = 1"),
-        ("type A = = 1", 1, f".{sys.version_info.minor} can't read this: invalid syntax\n    type A = = 1"),
+        ("lazy import = 1", 1, f"{OLD_PYTHON} can't read this: invalid syntax\n    lazy import = 1"),
         ("\nreturn 1", 2, "\n    return 1"),
         ('one = """a', 1, 'was never closed, and this one closes it\n    one = """a'),
         ("from kvlab.usercode.load_file import PieceError as E\nraise E('a.py', 7, 'its own')",

@@ -429,14 +429,15 @@ def test_verdict_is_saved_under_the_exact_grader_and_checks(tmp_path, monkeypatc
     assert batch.fingerprint(b"", STORE, batch.Limits()) != before
 
 
-@pytest.mark.skipif(sys.version_info >= (3, 12), reason="it reads this")
-def test_python_that_is_older_than_the_site_gives_no_zero_for_newer_syntax(grade, monkeypatch):
+@pytest.mark.skipif(sys.version_info >= (3, 15), reason="it reads this")
+@pytest.mark.parametrize("line", ["lazy import json", "a = [*b for b in c]", "a = {**b for b in c}"])
+def test_older_python_gives_no_zero_for_newer_syntax(grade, monkeypatch, line):
     monkeypatch.setattr(
         batch, "check_piece", lambda *_, **__: PieceVerdict(1, "", "", 1, (), Failure(got="?", line=1))
     )
-    done = grade({"ann/store.py": 'a = f"{d["n"]}"', "bo/store.py": "def ("})
+    done = grade({"ann/store.py": line, "bo/store.py": "def ("})
     assert "ann: no grade for chapter 1" in said(done)
-    assert "Grade with Python 3.14" in said(done)
+    assert "Grade with Python 3.15" in said(done)
     assert points() == {"bo": "0"}
 
 

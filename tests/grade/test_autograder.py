@@ -24,6 +24,7 @@ from kvlab.course.pieces import loader
 from kvlab.course.verdict import PieceVerdict
 from kvlab.grade import autograder, batch, one_submission
 from kvlab.grade.one_submission import Settings
+from kvlab.usercode.load_file import NEWEST_PYTHON
 from kvlab.web.publish.bundle import pack
 from tests.helpers.fake_grading import checked
 from tests.helpers.gradescope import Results
@@ -52,7 +53,7 @@ def run(command: str, folder: Path, **variables: str) -> str:
 
 
 def installers(folder: Path) -> Path:
-    """Stand in for Ubuntu's installers. After they have run, python3.14 is the Python of this test."""
+    """Stand in for Ubuntu's installers. After they have run, python3.15 is the Python of this test."""
     (tools := folder / "tools").mkdir()
     install = f'echo "$@" >> "{tools}/log"'
     python = f'test -e "{tools}/log" && exec "{sys.executable}" "$@"'
@@ -62,7 +63,7 @@ def installers(folder: Path) -> Path:
         )
         venv = f'"{sys.executable}" "$@" --without-pip; {pip}; exit'
         python = f'if [ "$*" = "-m venv venv" ]; then {venv}; fi\n{python}'
-    for name, line in {"apt-get": install, "add-apt-repository": install, "python3.14": python}.items():
+    for name, line in {"apt-get": install, "add-apt-repository": install, "python3.15": python}.items():
         (tools / name).write_text(f"#!/bin/sh\n{line}\n")
         (tools / name).chmod(0o755)
     return tools
@@ -86,7 +87,7 @@ def test_gradescope_gets_a_point_for_each_check(tmp_path: Path) -> None:
         assert not [name for name in names if "__pycache__" in name]
     tools = installers(tmp_path)
     run("bash source/setup.sh", root, PATH=f"{tools}:{os.defpath}")
-    assert "install -y python3.14 python3.14-venv" in (tools / "log").read_text()
+    assert "install -y python3.15 python3.15-venv" in (tools / "log").read_text()
     shutil.copyfile(root / "source" / "run_autograder", root / "run_autograder")
     (root / "run_autograder").chmod(0o755)
     mine = root / "submission" / "kv" / "chapters" / STORE.folder.name
@@ -195,8 +196,8 @@ def test_workflow_of_somebody_else_is_not_replaced(tmp_path: Path) -> None:
     assert [path.name for path in (tmp_path / ".github").rglob("*") if path.is_file()] == ["kvlab.yml"]
 
 
-def test_autograders_have_the_python_of_the_site() -> None:
-    assert "{}.{}".format(*batch.SITE_PYTHON) == pack.PYTHON
+def test_autograders_have_no_older_python_than_the_site() -> None:
+    assert tuple(map(int, pack.PYTHON.split("."))) <= NEWEST_PYTHON
 
 
 @pytest.mark.parametrize(

@@ -86,7 +86,7 @@ def _calls(chapter, piece: Path, check) -> str:
 def _is_a_value(text: str, names: dict) -> bool:
     try:
         eval(text, names)
-    except (SyntaxError, NameError):
+    except SyntaxError, NameError:
         return False
     return True
 

@@ -66,7 +66,7 @@ def arguments(thing):
         return ""  # each Python calls an enum in another way
     try:
         found = inspect.signature(thing).parameters.values()
-    except (ValueError, TypeError):  # it inherits a constructor that is written in C, or is a descriptor
+    except ValueError, TypeError:  # it inherits a constructor that is written in C, or is a descriptor
         return ""
     bare = [
         one.replace(annotation=one.empty, default=one.empty if one.default is one.empty else ...)

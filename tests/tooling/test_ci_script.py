@@ -59,7 +59,7 @@ def ci_run(
 def test_ci_installs_what_is_missing_and_runs_all_tests(tmp_path: Path, programs, packages) -> None:
     done = ci_run(tmp_path, programs, packages)
     assert done.returncode == 0, done.stderr
-    assert done.stdout.endswith("make test\nmake test-rest\nmake test-site\nmake test-newest\n")
+    assert done.stdout.endswith("make test\nmake test-rest\nmake test-site\nmake test-oldest\n")
     assert all((tmp_path / name).exists() for brings in packages.values() for name in brings.split())
 
 
@@ -84,26 +84,25 @@ def test_ci_fails_and_names_a_program_that_it_cannot_install(tmp_path: Path) -> 
     assert "make test" not in done.stdout
 
 
+INSTALLS = 'cp -R "$PATH/package" "$PATH/conda"'
+
+
 @pytest.mark.parametrize(
-    ("micromamba", "candidates", "chosen"),
+    ("programs", "chosen"),
     [
-        ('cp -R "$PATH/package" "$PATH/conda"', ["python14"], "conda/bin/python"),
-        ("exit 1", ["missing", "python14", "python12"], "python14"),
-        (None, ["python12", "python14"], "python14"),
-        (None, ["missing", "python10"], None),
+        ({"python3.14": "true", "micromamba": INSTALLS}, "python3.14"),
+        ({"python3.14": "exit 127", "micromamba": INSTALLS}, "conda/bin/python3.14"),
+        ({"python3.15": "true", "micromamba": "exit 1"}, None),
+        ({"python3.15": "true"}, None),
     ],
 )
-def test_ci_takes_the_newest_python_or_says_it_has_none(
-    tmp_path: Path, micromamba, candidates, chosen
-) -> None:
+def test_ci_finds_a_version_of_python_or_says_it_has_none(tmp_path: Path, programs, chosen) -> None:
     (tmp_path / "package/bin").mkdir(parents=True)
     (tmp_path / "cp").symlink_to(shutil.which("cp"))
-    pythons = {f"python{version}": f"echo {version}" for version in (10, 11, 12, 14)}
-    for name, script in (pythons | {"package/bin/python": "echo 15", "micromamba": micromamba}).items():
-        if script:
-            (tmp_path / name).write_text(f"#!/bin/bash\n{script}\n")
-            (tmp_path / name).chmod(0o755)
-    command = ["/bin/bash", RUN.with_name("newest-python"), "python11", tmp_path / "conda", *candidates]
+    for name, script in (programs | {"package/bin/python3.14": "true"}).items():
+        (tmp_path / name).write_text(f"#!/bin/bash\n{script}\n")
+        (tmp_path / name).chmod(0o755)
+    command = ["/bin/bash", RUN.with_name("find-python"), "3.14", tmp_path / "conda"]
     done = subprocess.run(command, env={"PATH": str(tmp_path)}, capture_output=True, text=True, check=True)
     assert done.stdout == (f"{tmp_path / chosen}\n" if chosen else "")
     assert ("SKIPPED" in done.stderr) == (chosen is None)

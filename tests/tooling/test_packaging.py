@@ -195,7 +195,7 @@ def test_wheel_has_the_command_and_names_its_dependencies(wheel: zipfile.ZipFile
     info = f"kvlab-{__version__}.dist-info"
     assert "kvlab = kvlab.cli:main" in wheel.read(f"{info}/entry_points.txt").decode()
     metadata_text = wheel.read(f"{info}/METADATA").decode()
-    assert "Requires-Python: >=3.11\n" in metadata_text, "a newer Python may try"
+    assert "Requires-Python: >=3.14\n" in metadata_text, "a newer Python may try"
     for requirement in project()["project"]["dependencies"]:
         assert f"Requires-Dist: {bare_name(requirement)}" in metadata_text
 

@@ -167,7 +167,7 @@ def test_kill_9_under_load_loses_no_acknowledged_write(stage: int) -> None:
                 key, value = b"%d.%d" % (client, i % 50), b"%d" % i
                 try:
                     await connection.set(key, value)
-                except (redis.RedisError, OSError):
+                except redis.RedisError, OSError:
                     break
                 acknowledged[key] = value
             await connection.aclose()

@@ -80,7 +80,7 @@ def _moved_lines(old: str, new: str) -> dict[int, int] | None:
             before, after = ast.parse(old), ast.parse(new)
         if ast.dump(before) != ast.dump(after):
             return None
-    except (SyntaxError, ValueError, RecursionError):
+    except SyntaxError, ValueError, RecursionError:
         return None
     lines: dict[int, int] = {}
     for one, other in zip(ast.walk(before), ast.walk(after), strict=True):

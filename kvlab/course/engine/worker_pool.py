@@ -113,7 +113,7 @@ class WorkerPool(Executor):
                 continue
             try:
                 news = worker.connection.recv()
-            except (EOFError, OSError):
+            except EOFError, OSError:
                 self._kill_worker(worker)
                 continue
             if isinstance(news, Activity):

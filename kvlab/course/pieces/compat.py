@@ -29,7 +29,7 @@ def _takes(function: Any, count: int) -> bool:
     """Return whether you can call this function with so many arguments."""
     try:
         inspect.signature(function).bind(*[None] * count)
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return False
     return True
 

@@ -136,7 +136,7 @@ def _returns_something(function: Callable[..., object]) -> bool:
     """Return whether the function can return a value. True if we can't read its source."""
     try:
         tree = ast.parse(dedent(inspect.getsource(function)))
-    except (OSError, TypeError, SyntaxError):
+    except OSError, TypeError, SyntaxError:
         return True
     values = [node.value for node in ast.walk(tree) if isinstance(node, ast.Return) and node.value]
     values += [node.body for node in ast.walk(tree) if isinstance(node, ast.Lambda)]

@@ -170,7 +170,7 @@ def chapter_of(path: Path, otherwise: int) -> Chapter:
     """Return the chapter that this piece is for, by the names that it defines, or else by its own name."""
     try:
         defined = {getattr(node, "name", "") for node in statements(read_text(path))}
-    except (OSError, SyntaxError, ValueError):  # loading it will say what's wrong
+    except OSError, SyntaxError, ValueError:  # loading it will say what's wrong
         defined = set()
 
     def fit(of: Chapter) -> tuple[float, bool, bool]:

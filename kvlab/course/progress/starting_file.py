@@ -116,7 +116,7 @@ def earlier_text(workspace: Workspace | None, exercise: Exercise) -> str:
     try:
         before = _copied_step(workspace, exercise)
         return read_text(workspace.chapter_folder(before) / before.piece) if before else ""
-    except (OSError, UserError):  # it only helps to choose the lines of a report
+    except OSError, UserError:  # it only helps to choose the lines of a report
         return ""
 
 

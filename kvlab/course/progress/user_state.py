@@ -39,7 +39,7 @@ def opened() -> dict[int, str]:
     """Return the stages that you opened in the lab, each with the last day."""
     try:
         text = (folder() / "opened.txt").read_text(encoding="utf-8")
-    except (OSError, UnicodeDecodeError):
+    except OSError, UnicodeDecodeError:
         return {}  # this is your first time
     found = re.findall(r"^stage ([1-9]\d*) (\d{4}-\d\d-\d\d)$", text, re.MULTILINE)
     return {int(stage): day for stage, day in found}
@@ -87,7 +87,7 @@ class _AnyFormat(msgspec.Struct):
 def _read(kind: type[T]) -> T:
     try:
         return msgspec.json.decode((folder() / "book.json").read_bytes(), type=kind)
-    except (OSError, ValueError, RecursionError):  # this is your first time, or the file is damaged
+    except OSError, ValueError, RecursionError:  # this is your first time, or the file is damaged
         return kind()
 
 

@@ -45,7 +45,7 @@ def figures(suite: CheckSuite, piece: Path, seed: int = 1) -> Figures | None:
             return None
         days = (Fault.DEATH, 1), (Fault.PARTITION, (suite.nodes - 1) // 2), (None, 0)
         shares = [_available_percent(CheckRun(suite, check_run.config), *day) for day in days]
-    except (CheckFailed, PieceError, SystemExit):
+    except CheckFailed, PieceError, SystemExit:
         return None
     return Figures(
         *(round(figure, 1) for figure in (mean(shares), *shares, messages, idle, ms, suite.hop_ms))

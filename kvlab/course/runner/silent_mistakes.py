@@ -19,7 +19,7 @@ def shared(text: str) -> str:
     """
     try:
         tree = ast.parse(text)
-    except (SyntaxError, ValueError):
+    except SyntaxError, ValueError:
         return ""
     for name, line in _of_the_file(tree):
         return (

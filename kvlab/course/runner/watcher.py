@@ -122,7 +122,7 @@ class FileWatcher:
             options = interactive_options(self.workspace, self.exercise)
             options = replace(options, seed=self._seed, only=self._only, run_all=whole, caching=caching)
             verdict = check_piece(self.exercise, self.piece, options, process=process, report=on_status)
-        except (PieceGone, FileNotFoundError):  # some editors remove the file for a moment
+        except PieceGone, FileNotFoundError:  # some editors remove the file for a moment
             self._saves.new = True
             return None
         finally:

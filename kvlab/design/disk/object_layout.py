@@ -8,7 +8,6 @@ Invariant: taking an object apart and putting it together calls none of your met
 from __future__ import annotations
 
 import builtins
-import dataclasses
 import inspect
 from collections import ChainMap, Counter, OrderedDict, defaultdict, deque
 from collections.abc import Callable
@@ -78,10 +77,7 @@ def is_async(member: object) -> bool:
 
 def is_yours(thing: object) -> bool:
     """Return whether this is a class or a function of the node's file."""
-    if not issubclass(type(thing), (type, FunctionType)):
-        return False
-    made = thing.__module__ == "types" and dataclasses.is_dataclass(thing)  # make_dataclass of Python 3.11
-    return thing.__module__ == MODULE or made
+    return issubclass(type(thing), (type, FunctionType)) and thing.__module__ == MODULE
 
 
 def is_plain(thing: object) -> bool:

@@ -169,7 +169,7 @@ def _entry(owner: ast.expr, key: Any, execution: Execution) -> Any:
             return MISSING  # the copy of such a key may find another entry
         is_whole_sequence = isinstance(container, list | tuple) and UNSEEN not in container
         return container[key] if isinstance(container, dict) or is_whole_sequence else MISSING
-    except (LookupError, TypeError):  # the statement itself may have raised that
+    except LookupError, TypeError:  # the statement itself may have raised that
         return MISSING
 
 

@@ -211,7 +211,7 @@ def _compared(source: SourceIndex, text: str, has_the_bug: bool) -> dict[SourceS
     """Return 1 for each statement that this text has too, less if it has moved, and 0 for a new one."""
     try:
         before = index_of(text).statements
-    except (SyntaxError, ValueError, RecursionError):
+    except SyntaxError, ValueError, RecursionError:
         before = []  # that file may be unfinished. Then all lines count as new
     places, codes = {(_function_name(one), _code(one)) for one in before}, {*map(_code, before)}
 

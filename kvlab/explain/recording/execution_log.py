@@ -35,7 +35,7 @@ ERRORS_OF_A_LINE = 3
 
 _HEADERS = (StatementKind.CONDITION, StatementKind.FOR, StatementKind.HANDLER)
 NO_ERRORS = (StopIteration, StopAsyncIteration, GeneratorExit)
-_RETURNS = {dis.opmap.get(name) for name in ("RETURN_VALUE", "RETURN_CONST")}
+_RETURN = dis.opmap["RETURN_VALUE"]
 SUSPENDS = {dis.opmap["YIELD_VALUE"], dis.opmap["RESUME"]}  # from Python 3.13 on, it stands at the latter
 
 
@@ -148,7 +148,7 @@ class ExecutionLog:
             return
         if last is not None:
             self._finish(last, frame.f_locals, 0, step)
-        call.end = CallEnd.RETURNED if instruction in _RETURNS else CallEnd.RAISED
+        call.end = CallEnd.RETURNED if instruction == _RETURN else CallEnd.RAISED
         if call.end is CallEnd.RETURNED:
             call.result = self._copy(value).value
             self._note_length(call)

@@ -342,7 +342,7 @@ class Record:
             if event == "opcode":
                 return on_line
             if event == "line" and frame.f_lineno == lines[-1] and (call is None or call.executions):
-                return on_line  # from Python 3.12 on, each turn of a comprehension comes here
+                return on_line  # each turn of a comprehension comes here
             self.note_changes()
             if call is not None and event == "line" and self._is_full:
                 self.log.skip(frame)
@@ -443,7 +443,7 @@ class Record:
 
 @lru_cache
 def _jumps_to_itself(code: CodeType) -> bool:
-    """Return whether this has `while True: pass` as Python 3.11 compiles it. Its turns are no line events."""
+    """Return whether this has a loop of one jump, as `while True: pass`. Its turns are no line events."""
     return any(
         one.opname == "JUMP_BACKWARD" and one.argval == one.offset for one in dis.get_instructions(code)
     )

@@ -35,7 +35,7 @@ def saved_attack(level: Level, saved_win: Callable[[], str]) -> Attack:
         if not scenario:
             return Attack(solved(level), "Our attack", "You have no saved win, so this is our attack.")
         game = game_in(level, parse(scenario))
-    except (UserError, OSError):
+    except UserError, OSError:
         game = None
     if game is None or not game.position.won:
         remark = "What you have saved isn't a win of this level, so this is our attack."

@@ -118,7 +118,7 @@ async def in_a_process(path: Path) -> FuzzResult:
     try:
         output = await asyncio.wait_for(child.stdout.read(), SEARCH_S + SPARE_S)
         return msgspec.json.decode(output, type=FuzzResult)
-    except (TimeoutError, msgspec.DecodeError):
+    except TimeoutError, msgspec.DecodeError:
         command = f"kvlab fuzz {shlex.quote(str(short_path(path)))}"
         return FuzzResult("unusable", f"The fuzzer gave no result. To see why, type: {command}")
     finally:

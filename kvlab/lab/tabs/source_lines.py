@@ -142,7 +142,7 @@ def _parse_file(path: Path) -> Source | None:
     """Read and parse a file. Return None if that fails, as it can while you edit the file."""
     try:
         return parsed(short_path(path), read_text(renamed_example(path) or path))
-    except (OSError, SyntaxError, ValueError):
+    except OSError, SyntaxError, ValueError:
         return None
 
 

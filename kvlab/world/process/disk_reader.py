@@ -119,7 +119,7 @@ def lock(path: Path, how: Callable[[int, int], object], descriptor: int) -> None
         try:
             how(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
             return
-        except (BlockingIOError, PermissionError):  # POSIX allows both
+        except BlockingIOError, PermissionError:  # POSIX allows both
             if time.monotonic() > deadline:
                 raise unusable(path, IN_USE) from None
             time.sleep(0.02)

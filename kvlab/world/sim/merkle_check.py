@@ -70,7 +70,7 @@ async def wrong_exchange(world: SimWorld) -> str:
             differing = {key for key, _ in mine.items() ^ theirs.items()}
             try:
                 await _exchange(ready[me], ready[peer], replicas, differing)
-            except (Busy, RingMoved):
+            except Busy, RingMoved:
                 continue  # they have different rings, so they would compare nothing
             except Exception as error:  # the trees may be the reader's
                 what = (

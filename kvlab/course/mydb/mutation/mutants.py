@@ -64,7 +64,7 @@ def new_lines(text: str, earlier: str) -> set[int]:
     """Return the numbers of the lines whose code the earlier file has less often, or not at all."""
     try:
         before = Counter(line.strip() for line in without_comments(earlier))
-    except (tokenize.TokenError, SyntaxError):  # the earlier file needn't have worked
+    except tokenize.TokenError, SyntaxError:  # the earlier file needn't have worked
         before = Counter(line.strip() for line in earlier.split("\n"))
     lines = [line.strip() for line in without_comments(text)]
     added = Counter(lines) - before

@@ -143,7 +143,7 @@ class Runs:
         try:
             with suppress(Impossible):
                 self._played[mutant, situation, variation] = self._play(mutant, situation, variation)
-        except (CheckFailed, KvlabError):  # it has crashed, or used up its steps
+        except CheckFailed, KvlabError:  # it has crashed, or used up its steps
             if mutant is not None:
                 self.give_up(mutant)
 
@@ -156,7 +156,7 @@ class Runs:
         try:
             with self._cluster(None, 0) as (run, _), _tracing(self.file_of(None)) as trace:
                 run.placement([CART])
-        except (CheckFailed, KvlabError):  # then no situation can run either
+        except CheckFailed, KvlabError:  # then no situation can run either
             return set()
         return trace.lines
 
@@ -203,7 +203,7 @@ class Runs:
         try:
             with self._cluster(mutant, 0) as (run, _):
                 return [*run.placement([CART])[0]] != replicas
-        except (CheckFailed, KvlabError):  # it names none, or its servers disagree
+        except CheckFailed, KvlabError:  # it names none, or its servers disagree
             return True
 
     def servers_of(self, cart: str) -> tuple[list[str], list[str]]:

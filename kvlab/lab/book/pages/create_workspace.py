@@ -31,7 +31,7 @@ def make_or_use(typed: str) -> Workspace:
     """Return the workspace in this folder. Make it if it isn't there. Raises UserError or OSError."""
     try:
         path = Path(typed).expanduser().resolve()
-    except (RuntimeError, ValueError):  # ~ with an unknown user, or a character that no path has
+    except RuntimeError, ValueError:  # ~ with an unknown user, or a character that no path has
         raise UserError(f"{typed!r} can't be a folder. Try {USUAL}") from None
     return Workspace(path) if (path / PROGRESS).is_file() else workspace.begin(path)
 

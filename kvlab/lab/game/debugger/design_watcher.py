@@ -39,7 +39,7 @@ class DesignWatcher(FileWatcher):
         self._warning = ""
         try:
             super()._save_progress(verdict, version)
-        except (KvlabError, OSError):
+        except KvlabError, OSError:
             self._warning = " kvlab can't save your progress."
 
     def _show(self, verdict: Verdict, load: Load) -> News:

@@ -33,7 +33,6 @@ _SIZES = {size: b"$%d" % size for size in range(1024)}
 """How a request of the usual length begins, and a word of the usual size."""
 _FOREIGN = re.compile(rb"[\0-\x08\x0e-\x1f]|post\b|host:|\S+ \S+ HTTP/", re.IGNORECASE).match
 """Match how a line of another protocol begins: HTTP, a WebSocket's handshake, TLS and other binary ones."""
-# Not (...)?+ for the quotes: with that, Python 3.11.2 skips a quote that is never closed.
 _WORD = re.compile(
     rb"""\s*+([^\s"']*+)              # plain text, and then maybe
          (?>"((?:\\.|[^"\\])*+)"      # "a part with \x41 \n \"", or

@@ -187,7 +187,7 @@ class RedisConnection(asyncio.Protocol):
     # -- commands and replies --------------------------------------------------------------------
 
     @types.coroutine
-    def _serve(self) -> Generator[object, None, None]:
+    def _serve(self) -> Generator[object]:
         """Carry out one command after the other, for as long as the client stays."""
         session, host, backlog, replies = self._session, self._session.host, self._backlog, self._replies
         size = 0
