@@ -31,7 +31,7 @@ PAGES := $(MKDOCS)
 NAME_AS_TEXT := if [ -n "$$SITE_NAME" ]; then export SITE_NAME="$$SITE_NAME "; else unset SITE_NAME; fi
 
 # This package names the exact version of its program for each platform, and needs no other.
-BIOME := @biomejs/biome@2.6.11
+BIOME := @biomejs/biome@2.6.13
 
 # In containers Python is often told not to keep what it has compiled; each node would then compile kvlab again.
 unexport PYTHONDONTWRITEBYTECODE

@@ -10,6 +10,7 @@ import io
 import re
 from collections import Counter
 from collections.abc import Iterable, Sequence
+from functools import partial
 from pathlib import Path
 
 from kvlab.errors import UserError
@@ -115,7 +116,8 @@ def _from_excel(path: Path) -> dict[str, list[list[str]]]:
 
     try:
         book = python_calamine.CalamineWorkbook.from_path(path)
-        found = {name: book.get_sheet_by_name(name).to_python() for name in book.sheet_names}
+        sheet = partial(book.get_sheet_by_name, load_merged_cells=False)
+        found = {name: sheet(name).to_python() for name in book.sheet_names}
         return {one: [[str(cell).removesuffix(".0") for cell in row] for row in found[one]] for one in found}
     except (python_calamine.CalamineError, OSError) as error:
         raise UserError(f"{path} can't be read: {error}. Save it as a CSV file, and give that one") from None

@@ -81,9 +81,9 @@ class MemberRestart(BaseWorld):
     async def _restart_with(self, info: NodeInfo, *, joins: bool) -> Restarted:
         """Add or remove this node. If the caller is canceled, the change goes on, or all would stay down."""
         self._require_steady_members()
-        self._change = asyncio.ensure_future(self._change_members(info, joins))
-        self._change.add_done_callback(lambda task: task.cancelled() or task.exception())
-        return await asyncio.shield(self._change)
+        self._change = change = asyncio.ensure_future(self._change_members(info, joins))
+        change.add_done_callback(lambda task: task.cancelled() or task.exception())
+        return await asyncio.shield(change)
 
     async def _abandon_change(self) -> None:
         """End a change where it is, because the world closes."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 from functools import cache
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import asdict, replace
 
@@ -196,7 +196,7 @@ def mydb(number: int) -> MydbStep:
     entry, chapter = STEPS[number - 1], min(number, len(MYDB))
     path = chapters_folder() / "mydb" / f"{entry.name}.toml"
     task, starter = read_task_file(path), example(SOLUTION_NAMES[number - 1])
-    fields = asdict(task) | {"letter": task.letter.strip(), "after": task.after.strip()}
+    fields: dict[str, Any] = asdict(task) | {"letter": task.letter.strip(), "after": task.after.strip()}
     fine_print = ["**The fine print.**", _TIMES if entry.nodes > 1 else "", fields.pop("limits")]
     shop = chapters_folder().parent / "docs" / "examples" / "shop.py"  # the finale runs it on the last files
     chapters_before = range(1, min(number, len(MYDB) + 1))  # a reader may have skipped an optional step

@@ -240,7 +240,7 @@ export class Debugger {
   }
 
   async catchUp() {
-    for (let asked; this.view?.frame && asked !== this.wanted; ) {
+    for (let asked; this.view?.frame && asked !== this.wanted;) {
       const { frame: first } = this.view; // it tells this view and its steps from later ones
       asked = this.wanted;
       try {

@@ -105,7 +105,7 @@ has typed."""
 FOR_FIGURES = ("pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm", "python.zip", "store.zip")
 
 LIBRARIES = {
-    "@fontsource-variable/inter": ("5.3.2", ("files/inter-latin-wght-normal.woff2",)),
+    "@fontsource-variable/inter": ("6.0.3", ("files/inter-latin-wght-normal.woff2",)),
     "@fontsource/source-serif-4": (
         "5.3.1",
         tuple(
