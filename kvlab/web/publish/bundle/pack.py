@@ -125,7 +125,10 @@ LIBRARIES = {
 """The typefaces, the lab's terminal and the exercises' editor, from npm: each package's version and files."""
 
 NEVER_IMPORTED = (
+    "_hypothesis_pytestplugin.py",
     "hypothesis/extra",
+    "hypothesis/internal/conjecture/provider_conformance.py",
+    "hypothesis/stateful.py",
     "pyflakes/test",
     "pygments/lexers/[!_dp]*",
     "pygments/styles/[!_d]*",
