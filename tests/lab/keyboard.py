@@ -53,10 +53,12 @@ class Keyboard:
                 runner.driver.world.run_to(runner.driver.world.at_ms() + wait_ms)
             if runner.player.replay is None:
                 runner.player.skip()
+            begun = len(self.tasks)
             self.canvas = self.controls.draw()
+            return len(self.tasks) > begun
 
-        self.loop.run(until_done())
-        return self.screen if not self._is_busy() else self.do(lambda: None, 0)  # drawing may read the source
+        reads_the_source = self.loop.run(until_done())  # a quick thread may have finished that already
+        return self.do(lambda: None, 0) if reads_the_source or self._is_busy() else self.screen
 
     def _is_busy(self):
         """Return whether anything still runs. With `leaves_loads`, a load doesn't count."""
