@@ -85,7 +85,12 @@ RUSH_SERVED_PERCENT = 20
 """Refusing a request takes time too. So even a perfect limit serves only about 45%."""
 LATE_COPIES_PERCENT = 10
 """The writes of a rush whose third copy may wait for a repair."""
-RECOVERY_S = 1
+RETRY_RUSH_RATE, RETRY_RUSH_S = 400, 1.5
+"""The rush whose customers retry. After a shorter one, even a server that never refuses recovers.
+
+At RUSH_RATE, refusing the retries alone would nearly fill the servers.
+"""
+RECOVERY_S = 1.5
 READ_MESSAGES = 4
 """The messages between five servers for one read, on average. Asking two takes 3.2, and three 4.8."""
 HEDGED_MESSAGES = 4.4

@@ -5,6 +5,7 @@ from click.testing import CliRunner
 from msgspec.structs import replace
 
 from kvlab.cli import main
+from kvlab.course.mydb.check_thresholds import RETRY_RUSH_RATE
 from kvlab.course.mydb.registry import LOAD
 from kvlab.course.mydb.step import mydb, mydb_step
 from kvlab.course.runner.child_process import check_piece
@@ -99,4 +100,4 @@ def test_check_offers_the_replay_and_plain_prints_a_table(tmp_path, monkeypatch)
     assert "Step through" not in offered
     table = CliRunner().invoke(main, [*command, "--play", "--plain"]).output
     assert "offered  retries  served" in table
-    assert "500/s" in table
+    assert f"{RETRY_RUSH_RATE}/s" in table

@@ -23,6 +23,16 @@ CLOSES_FOR_GOOD = """refused = vars(self).setdefault("refused", [])
         if self.busy >= BUSY_MAX:
             refused.append(self.uptime())
             raise kvlab.Failed("too busy")"""
+WAITS_FOR_ITS_TURN = """while self.busy >= BUSY_MAX:
+            await self.sleep(5)
+        self.busy += 1"""
+FIRST_REPLICA_IF_FULL = """if self.busy >= BUSY_MAX:
+            return await self.each(servers[:1], self.fetch, key, need=1)
+        answers = {}"""
+ONE_ANSWER_AFTER_A_HEDGE = """[-1], key, answers)
+            await self.until(lambda: len(answers) >= R, 40)
+            if answers.keys() - {self.me}:
+                return dict(answers)"""
 ONE_ANSWER_IF_BUSY = """if self.busy > 2:
             return await self.each(servers[:N], self.fetch, key, need=1)
         answers = {}"""
@@ -175,6 +185,9 @@ WRONG = {
     ),
     "only stops asking again": Wrong("serves_during_a_rush", NO_LIMIT | {ASKS_AGAIN: "raise"}),
     "too high a limit": Wrong("serves_during_a_rush", {"BUSY_MAX = 4": "BUSY_MAX = 50"}),
+    "lets requests wait for their turn": Wrong(
+        "recovers_after_a_rush", {TOO_BUSY: "pass", "self.busy += 1": WAITS_FOR_ITS_TURN}
+    ),
     "stays closed after a rush": Wrong("recovers_after_a_rush", {TOO_BUSY: CLOSES_FOR_GOOD}),
     "an error never counts down": Wrong("keeps_its_promises_in_a_rush", {ASKS_AGAIN: LEAKS}),
     "failed after a timeout": Wrong(
@@ -234,6 +247,12 @@ WRONG = {
         "saves_up_few_hedges", {"min(self.hedges + BUDGET, BURST)": "self.hedges + BUDGET"}
     ),
     "throws slow answers away": Wrong("limits_its_hedges", {"": RETRIES_SOON_WITHIN_A_BUDGET}),
+    "one answer is enough after a hedge": Wrong(
+        "waits_for_two_answers", {"[-1], key, answers)": ONE_ANSWER_AFTER_A_HEDGE}
+    ),
+    "asks one replica when it's full": Wrong(
+        "waits_for_two_answers", {"answers = {}": FIRST_REPLICA_IF_FULL}
+    ),
     "a budget for each read": Wrong("limits_its_hedges", {"0.3, 10": "1, 10"}),
 }
 

@@ -16,7 +16,7 @@ from kvlab.course.mydb.check_thresholds import (
     SLOWEST_MS,
 )
 from kvlab.course.mydb.checks.overload.read_cost import SAVED_CARTS, cost_of_a_read, save_carts
-from kvlab.course.mydb.harness import Harness, Run, Sample, rule_forbids, side_condition
+from kvlab.course.mydb.harness import CART, Harness, Run, Sample, rule_forbids, side_condition
 from kvlab.course.mydb.load_run import offer_load, one_after_another, shoppers
 from kvlab.course.verdict import Measurement
 from kvlab.errors import Outcome
@@ -33,6 +33,8 @@ BURST_MS = 1750
 CARTS = [f"cart:{number}" for number in range(1, SPREAD_CARTS + 1)]
 LONG_READS = 150
 """Reads at one server. They outlast the hedges that it began with, or would save up far too many."""
+OPEN_READS_MAX = 7
+"""More than a limit on requests can allow, so one read meets a server that is nearly full."""
 
 
 @rule_forbids(v.OverBudget, v.TooFewServed)
@@ -137,6 +139,22 @@ def saves_up_few_hedges(harness: Harness) -> None:
         )
         harness.measured(Measurement(what, cost, HEDGED_MESSAGES, "messages"), "messages", Sample(run))
     harness.check_run.measurement = None
+
+
+@rule_forbids(v.WrongRead)
+def waits_for_two_answers(harness: Harness) -> None:
+    for open_reads in range(OPEN_READS_MAX + 1):
+        with harness.cluster() as run:
+            a, b, c, x, y = run.places()
+            busy = f" {x} has other reads open." if open_reads else ""
+            run.say(f"{a} misses a write. It answers a read at {x} long before the slow {b} and {c}.{busy}")
+            run.put("bread", y)
+            run.wait()
+            with run.cut_off(a):
+                run.put("milk", y)
+            run.do(*(f"slow {x} {replica} {LAG_MS}ms" for replica in (b, c)))
+            run.do(*[f"begin get {CART} via {x} as cleo"] * open_reads)
+            run.expect_read_or_error(x, "milk")
 
 
 def _carts_in_each_place(run: Run, node: str) -> list[str]:

@@ -16,6 +16,8 @@ from kvlab.course.mydb.check_thresholds import (
     OFFER_AGE_MS,
     RECOVERY_S,
     REPAIR_S,
+    RETRY_RUSH_RATE,
+    RETRY_RUSH_S,
     RUSH_RATE,
     RUSH_SERVED_PERCENT,
 )
@@ -67,7 +69,8 @@ def recovers_after_a_rush(harness: Harness) -> None:
         run.say(
             f"A short rush ends, and {calm} customers come each second. Each tries up to {1 + RETRIES} times."
         )
-        phases = (calm, CALM_MS), (RUSH_RATE, ONSET_MS), (calm, 1000 * RECOVERY_S), (calm, JUDGED_MS)
+        rush, recovery = (RETRY_RUSH_RATE, round(1000 * RETRY_RUSH_S)), (calm, round(1000 * RECOVERY_S))
+        phases = (calm, CALM_MS), rush, recovery, (calm, JUDGED_MS)
         *_, after = offer_load(run, *one_after_another(*(shoppers(*one, retries=RETRIES) for one in phases)))
         after.expect_served("customers after the rush")
 
