@@ -87,13 +87,14 @@ class Rush(msgspec.Struct, frozen=True):
 
 
 class Switch(msgspec.Struct, frozen=True):
-    """A second control. While it's on, `command` runs before the load, which gets `hot` and `avoid`."""
+    """A second control. While it's on, `command` runs before the load, which gets the last fields."""
 
     name: str = ""
     """It marks the table's rows with the switch on."""
     label: str = ""
     command: str = ""
     hot: float | None = None
+    prefix: bytes | None = None
     avoid: NodeName | None = None
 
 
@@ -308,6 +309,7 @@ class LoadFigure:
             patience=PATIENCE_MS,
             retries=setting.retries,
             hot=switch.hot,
+            prefix=switch.prefix,
             avoid=switch.avoid,
         )
         rush = plan.rush.commands(setting.rate) if plan.rush else []

@@ -9,14 +9,10 @@ from statistics import mean
 import pytest
 from msgspec.structs import replace
 
-from kvlab.config import ClusterConfig
 from kvlab.course.curriculum import BLACK_FRIDAY
 from kvlab.course.mydb.check_thresholds import PATIENCE_MS, SERVICE_MS
-from kvlab.course.mydb.load_run import offer_readers, shoppers
-from kvlab.design.examples import example
-from kvlab.design.loader import declared
-from kvlab.web.figures import LOADS, NO_SHEDDING, solution_with
-from kvlab.web.load_figure import LoadFigure, LoadTest
+from kvlab.web.figures import LOADS, NO_SHEDDING, SOLUTION, solution_with
+from kvlab.web.load_figure import LoadFigure
 from kvlab.web.publish import rush_chart
 from tests.chapters.lessons import ROOT
 
@@ -87,11 +83,7 @@ def test_hot_key_fills_its_three_replicas_first_and_then_all_thirty_servers():
 
 
 def test_cache_lets_fifteen_servers_serve_the_offer():
-    config = ClusterConfig(stage=declared(example("step_load")), nodes=15, service_ms=SERVICE_MS)
-    loads = [offer_readers(400, 8000), shoppers(100, 8000, reads=100)]
-    test = LoadTest(config, "", loads, LOADS["enough_servers"])
-    while not (frame := test.advance()).is_over:
-        pass
+    frame = last("enough_servers", "15", True, file=SOLUTION)
     assert frame.offered == pytest.approx(500, rel=0.1)
     assert frame.served_share > 0.9
     assert "fifteen servers then serve over 90%" in PAGE
