@@ -403,6 +403,7 @@ def test_hints_come_one_by_one_and_giving_up_is_noted(reader: Reader, passed: bo
             reader.presses("h")
             assert ("Tip 1 of 3" in reader.text, "Tip 2" in reader.text) == (True, False)
             assert "Give up" not in reader.text
+            assert "Next: The idea." in reader.text
             reader.context.pop()
         reader.context.room = 80, 6
         for _ in range(4):

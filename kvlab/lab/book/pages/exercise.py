@@ -393,7 +393,8 @@ class HintsPage(BookPage):
             yield Group([*about, Heading(f"Tip {number} of {count}: {hint.title}", 2), *text])
         buttons = [Button("Back to my code", CallPage(self._context.pop))]
         if self.seen < count:
-            buttons.append(Button("Show a bigger tip" if self.seen else "Show a tip", CallPage(self.more)))
+            label = "Show a bigger tip" if self.seen else "Show a tip"
+            buttons.append(Button(label, CallPage(self.more), f"Next: {self._hints[self.seen].title}."))
         elif self._of.solution_file is not None:
             buttons.append(Button("Give up, and read our solution", CallPage(self._give_up)))
         yield Group(buttons, tight=True)
