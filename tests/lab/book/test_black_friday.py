@@ -1,5 +1,7 @@
 """The page of mydb-load: a failure under load, its replay, and the challenge."""
 
+from pathlib import Path
+
 import pytest
 from msgspec.structs import replace
 
@@ -69,3 +71,17 @@ def test_challenge_can_be_stopped(file, monkeypatch):
         await shows(pilot, app, "Back to the finale")
 
     on_the_page(challenge)
+
+
+@pytest.mark.processes(sometimes=True)  # the page may have begun its check
+def test_button_for_our_file_says_what_it_gives_away(file):
+    chapter_9 = mydb_step("mydb-9")
+    (yours := Path(chapter_9.place, chapter_9.piece)).parent.mkdir(parents=True)
+    yours.write_bytes(chapter_9.solution_file.read_bytes())
+
+    async def read(pilot, app):
+        await shows(pilot, app, "a copy of your mydb_9.py")
+        await pilot.press("end")
+        await shows(pilot, app, "Begin with our mydb_grows.py", "It solves the other optional step.")
+
+    on_the_page(read)

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from kvlab.course.curriculum import Step, Stop, Way
 from kvlab.course.engine import status_text
 from kvlab.course.engine.measurement_text import measurement_lines
-from kvlab.course.exercise_interface import Milestone
+from kvlab.course.exercise_interface import Exercise, Milestone
 from kvlab.course.mydb import milestone_text
 from kvlab.course.mydb.mutation.question import MutantQuestion, Wanted
 from kvlab.course.mydb.step import MydbStep
@@ -229,14 +229,18 @@ class MydbPage(ProjectPage):
         if (before := self._of.previous) is None:
             return
         if starting_file.is_from_yours(self._mine, self._of):
-            yield Button(f"Begin with our {before.piece}", CallPage(self._reset_to_ours), optional=True)
+            yield self._button_for_ours("Begin", before)
         elif yours := starting_file.readers_previous_step(self._mine, self._of):
             yield Button(f"Begin with my {yours.piece}", CallPage(self._reset), optional=True)
 
     def _ways_to_start_over(self, verdict: Verdict) -> Iterator[Button]:
         yield Button("Start over", CallPage(self._reset), "Your file is kept as a backup.", optional=True)
         if (before := self._of.previous) and starting_file.readers_previous_step(self._mine, self._of):
-            yield Button(f"Start over with our {before.piece}", CallPage(self._reset_to_ours), optional=True)
+            yield self._button_for_ours("Start over", before)
+
+    def _button_for_ours(self, verb: str, before: Exercise) -> Button:
+        aside = "It solves the other optional step." if before.optional else ""
+        return Button(f"{verb} with our {before.piece}", CallPage(self._reset_to_ours), aside, optional=True)
 
     def _passed(self, path: str) -> Iterator[Block]:
         yield said(f"It works! Is it homework? Then hand in {path}")
