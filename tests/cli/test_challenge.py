@@ -70,7 +70,7 @@ def test_ctrl_c_says_how_far_it_got(run, monkeypatch):
     monkeypatch.setattr(challenge_search, "challenge_in_a_process", interrupted)
     done = run("--challenge")
     assert done.exit_code == 130
-    assert "It was trying 9 servers. 3 to 8 servers don't get through." in " ".join(done.output.split())
+    assert "It was trying 9 servers. 3 to 8 servers are too few." in " ".join(done.output.split())
 
 
 def test_challenge_needs_its_exercise_and_all_checks(run):

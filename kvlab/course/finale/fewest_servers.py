@@ -77,7 +77,8 @@ def rules() -> str:
     return (
         f"The day has {len(DAY)} periods of {PERIOD_MS / 1000:g} s, with up to {peak} requests a second: "
         f"{', '.join(earlier)}, and {last}. Your file gets through if {DAY_SERVED_PERCENT}% of the day's "
-        f"customers hear ok. Each tries up to {1 + RETRIES} times, and waits {PATIENCE_MS} ms each time."
+        f"customers hear ok. Each tries up to {1 + RETRIES} times, and waits {PATIENCE_MS} ms each time. "
+        "The p99 counts from their first try."
     )
 
 

@@ -109,7 +109,7 @@ def _too_few(attempt: DayAttempt | None) -> str:
     if attempt is None or attempt.servers == SERVERS_MIN:
         return ""
     sizes = f"{SERVERS_MIN} to {attempt.servers - 1}" if attempt.servers > SERVERS_MIN + 1 else SERVERS_MIN
-    return f"{sizes} servers don't get through."
+    return f"{sizes} servers are too few."
 
 
 def _paragraph(text: str, columns: int, color: str = "") -> list[Line]:

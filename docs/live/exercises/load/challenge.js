@@ -123,7 +123,7 @@ export class Challenge {
     let [last, before] = [];
     for (const servers of this.about.sizes) {
       before = last;
-      this.said.textContent = `Trying ${servers} servers … ${before ? `${before.servers} don't get through.` : ""}`;
+      this.said.textContent = `Trying ${servers} servers … ${before ? `${before.servers} are too few.` : ""}`;
       hear({ share_done: 0, period: "" });
       last = await this.simulateDay(servers, { signal, hear });
       if (last.is_through) break;
