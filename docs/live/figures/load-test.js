@@ -35,8 +35,8 @@ class KvLoadTest extends Drawn {
       "afterend",
       `<p class="kv-clock-line"></p>
       <p class="kv-model">This is <a href="${MODEL_PAGE}">a model</a>: a server needs ${this.first.service_ms} ms for
-      each request or small message. The squares are its queue. Customers leave after ${this.first.patience_ms} ms, and
-      then their latency counts as ∞.</p>`,
+      each request or small message. The squares are its queue. Customers leave after ${this.first.patience_ms} ms. If
+      they leave or get an error, their latency counts as ∞.</p>`,
     );
     this.slider.addEventListener("input", () => this.run());
     this.switch.addEventListener("change", () => this.run());
