@@ -154,6 +154,13 @@ WRONG = {
     "caches by the wall clock": Wrong(
         "refreshes_an_offer", {"began := self.uptime()": "began := self.now()"}
     ),
+    "keeps the cache on disk": Wrong(
+        "refreshes_an_offer",
+        {
+            "self.cache.get(key,": 'self.disk.get(("cache", key),',
+            "self.cache[key] =": 'self.disk["cache", key] =',
+        },
+    ),
     "one entry for all offers": Wrong(
         "refreshes_an_offer",
         {"self.cache.get(key,": "self.cache.get(key[:6],", "self.cache[key] =": "self.cache[key[:6]] ="},
@@ -174,6 +181,7 @@ WRONG = {
     ),
     "finds offer anywhere in a key": Wrong("keeps_carts_fresh", {IS_AN_OFFER: '"offer" in key'}),
     "caches carts": Wrong("keeps_carts_fresh", {IS_AN_OFFER: "True"}),
+    "caches empty carts": Wrong("keeps_carts_fresh", {IS_AN_OFFER: f"not siblings or {IS_AN_OFFER}"}),
     "caches carts briefly": Wrong(
         "keeps_carts_fresh",
         {IS_AN_OFFER: "True", "began + CACHE_MS": f"began + (CACHE_MS if {IS_AN_OFFER} else 50)"},
@@ -234,6 +242,14 @@ WRONG = {
     "two replicas": Wrong("keeps_its_quorums", {"3, 2, 2": "2, 2, 2"}),
     "writes to two": Wrong(
         "keeps_its_quorums", {"self.each(servers[:N], method": "self.each(servers[:W], method"}
+    ),
+    "writes to two, and has luck with its repairs": Wrong(
+        "keeps_its_quorums",
+        {
+            "self.each(servers[:N], method": "self.each(servers[:W], method",
+            "ROUND_MS = 200": "ROUND_MS = 150",
+            "cycle(self.peers)": "cycle(self.peers[::-1])",
+        },
     ),
     "counts on a third server": Wrong("avoids_a_slow_server", {"servers[:N][-1]": "servers[2]"}),
     "hedges too late": Wrong("avoids_a_slow_server", {"HEDGE_MS = 30": "HEDGE_MS = 150"}),

@@ -61,6 +61,11 @@ def refreshes_an_offer(harness: Harness) -> None:
         run.put("eggs", b, NEW_OFFER)
         run.wait(TOO_OLD_MS)
         run.expect_read(x, "eggs", key=NEW_OFFER)
+        run.say(f"{x} reads that offer, and restarts. Then it changes, and over {OFFER_AGE_MS} ms pass.")
+        run.restart(x)
+        run.put("milk", b, NEW_OFFER)
+        run.wait(TOO_OLD_MS)
+        run.expect_read_or_error(x, "milk", key=NEW_OFFER)
         run.say(f"{a} is cut off, and misses a change. Later, it may refuse a read, but give no old offer.")
         run.get(a, OFFER)
         with run.cut_off(a):
@@ -117,6 +122,7 @@ def keeps_carts_fresh(harness: Harness) -> None:
     with harness.cluster() as run:
         a, b, c, x, y = run.places()
         run.say(f"Ben reads the cart at {x}, very often. Ann changes it at {y}, and Ben reads it again.")
+        run.expect_read(x, by="ben")
         for value in ("milk", "bread"):
             run.put(value, y)
             for _ in range(30):  # a cache may take only keys that are popular

@@ -5,10 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from kvlab.course.engine.traffic import Message, recording
-from kvlab.course.mydb.check_thresholds import (
-    CALM_RATE,
-    READ_MESSAGES,
-)
+from kvlab.course.mydb.check_thresholds import CALM_RATE, COPY_MS, READ_MESSAGES
 from kvlab.course.mydb.checks import quorum
 from kvlab.course.mydb.harness import Harness, Run, rule_forbids, side_condition
 from kvlab.course.mydb.load_run import Phase, offer_load, shoppers
@@ -17,6 +14,7 @@ from kvlab.explain import violation as v
 from kvlab.script.commands import At
 
 SAVED_CARTS = 10
+COPIED_CARTS = 20
 IDLE_MS = 1000
 """How long to listen for the methods that the servers call without a customer."""
 
@@ -40,6 +38,12 @@ def keeps_its_quorums(harness: Harness) -> None:
     quorum.trusts_no_single_replica(harness)
     quorum.confirms_two_copies(harness)
     quorum.still_writes_to_all_three(harness)
+    with harness.cluster() as run:  # among so few writes, repairs may happen to bring each third copy in time
+        run.say("On a good day, customers save many carts. No read follows that could repair a copy.")
+        carts = [f"cart:{number}" for number in range(1, COPIED_CARTS + 1)]
+        run.fill(carts)
+        for cart, replicas in zip(carts, run.placement(carts), strict=True):
+            run.compare_copies(replicas, ["milk"], cart, waited_ms=COPY_MS)
 
 
 def save_carts(run: Run) -> set[str]:
