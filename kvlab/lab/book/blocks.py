@@ -15,6 +15,9 @@ from rich.text import Text
 from kvlab.course.curriculum import Step
 from kvlab.lab.book.links import BookLink
 
+BAR = "│ "
+"""It stands before each row of an open fold."""
+
 
 class Heading(Struct, frozen=True):
     text: str
@@ -90,7 +93,7 @@ def said(text: str, style: str = "") -> Prose:
 
 def barred(*blocks: Block) -> Group:
     """Return these blocks with a line at their left."""
-    return Group(blocks, "│ ", "│ ")
+    return Group(blocks, BAR, BAR)
 
 
 def linked(link: BookLink | int) -> Style:

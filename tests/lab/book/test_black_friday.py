@@ -7,9 +7,11 @@ from msgspec.structs import replace
 
 from kvlab.course.digests import digest
 from kvlab.course.mydb.registry import LOAD
+from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.mydb.step import mydb_step
 from kvlab.course.runner import watcher
 from kvlab.course.verdict import Check, CheckOutcome
+from kvlab.lab.book.layout import GOES_ON
 from kvlab.lab.book.links import OpenPage
 from tests.lab.pilot import click_on, lab, shows, sim, text
 
@@ -51,6 +53,19 @@ def test_report_fits_and_one_key_replays_its_run(file):
         await shows(pilot, app, "under load", "A short rush ends")
 
     on_the_page(watch)
+
+
+def test_report_in_a_fold_leaves_room_for_the_folds_bar(file):
+    async def unfold(pilot, app):
+        await shows(pilot, app, "Milestone 3 of")
+        file.write_text(solution_text(STEP.number, 6), encoding="utf-8")
+        await shows(pilot, app, "milestone 7 of", "is next")
+        await pilot.press("slash", *"judged", "enter")  # the search opens the fold
+        await shows(pilot, app, "# served")
+        rows = [row.plain for row in app.book.context.page.viewport.page.rows]
+        assert [row for row in rows if GOES_ON in row] == []
+
+    on_the_page(unfold)
 
 
 def test_challenge_can_be_stopped(file, monkeypatch):

@@ -204,7 +204,7 @@ class ExercisePage(BookPage):
         elif verdict.first is not None:
             if part := last_part_that_works(verdict):
                 yield said(f"{part.title}: done. To watch it in the servers, press r.", "green")
-            yield from self._report(verdict, verdict.first)
+            yield from self._report(verdict, verdict.first, columns)
             if _calls(verdict):
                 yield Button("Copy these lines", CallPage(self._copy), "They work in python, in any folder.")
         if verdict.like_starter:
@@ -221,10 +221,10 @@ class ExercisePage(BookPage):
             )
         yield Group(buttons, tight=True)
 
-    def _report(self, verdict: Verdict, check: Check) -> Iterator[Block]:
+    def _report(self, verdict: Verdict, check: Check, columns: int) -> Iterator[Block]:
         yield from self._watch_button()
         yield from self._prints(verdict)
-        yield verbatim(page_lines(check, self._context.columns, paste_line(verdict.chapter)))
+        yield verbatim(page_lines(check, columns, paste_line(verdict.chapter)))
 
     def _prints(self, verdict: Verdict) -> Iterator[Block]:
         """Fold all but the last ones, so the result below them stays in sight."""

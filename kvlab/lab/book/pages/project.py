@@ -129,18 +129,18 @@ class ProjectPage(ExercisePage):
         if hotspot is not None:
             yield said(status_text.about_hotspot(hotspot), "yellow")
 
-    def _report(self, verdict: Verdict, check: Check) -> Iterator[Block]:
+    def _report(self, verdict: Verdict, check: Check, columns: int) -> Iterator[Block]:
         if is_under_load(check):
             yield from self._watch_button()
             yield from self._prints(verdict)
             rows = max(LOAD_ROWS_MIN, self._context.rows - ROWS_ABOVE_A_REPORT)
-            yield verbatim(counterexample_lines(check, self._context.columns, rows))
+            yield verbatim(counterexample_lines(check, columns, rows))
         elif self._checking and check.failure and check.failure.counterexample:
             yield from self._watch_button()
             yield from self._prints(verdict)
-            yield verbatim(lines_before_the_trace(check, self._context.columns))
+            yield verbatim(lines_before_the_trace(check, columns))
         else:
-            yield from super()._report(verdict, check)
+            yield from super()._report(verdict, check, columns)
 
     def _failure(self, verdict: Verdict | None, columns: int) -> Iterator[Block]:
         yield from self._why_slow(verdict.hotspot if verdict else None)

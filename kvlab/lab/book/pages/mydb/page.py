@@ -29,7 +29,7 @@ from kvlab.game.own_code.check_playback import MutantController
 from kvlab.game.own_code.repair_snapshot import text_in
 from kvlab.lab.book import markdown, navigation_buttons
 from kvlab.lab.book.base_page import BookPage
-from kvlab.lab.book.blocks import Block, Button, Fold, Group, Heading, said
+from kvlab.lab.book.blocks import BAR, Block, Button, Fold, Group, Heading, said
 from kvlab.lab.book.links import CallPage, OpenPage, Unfold
 from kvlab.lab.book.pages.exercise import HintsPage, verbatim
 from kvlab.lab.book.pages.mydb import milestone_blocks
@@ -186,17 +186,17 @@ class MydbPage(ProjectPage):
             rows += self._skipped(verdict)
         return Group(rows, tight=True)
 
-    def _report(self, verdict: Verdict, check: Check) -> Iterator[Block]:
-        milestone, report = self._task.milestone(check.milestone), [*super()._report(verdict, check)]
+    def _report(self, verdict: Verdict, check: Check, columns: int) -> Iterator[Block]:
         if not milestone_text.shows_task(verdict):
-            yield from report
+            yield from super()._report(verdict, check, columns)
             if not self._checking:  # the trace would push them down
                 for label, task in milestone_text.tasks_beside_report(verdict):
                     yield from self._task_of(task, label)
             return
-        yield from self._task_of(milestone, "Next")
+        yield from self._task_of(self._task.milestone(check.milestone), "Next")
         yield said(milestone_text.failure_summary(check))
         if check.found_mistake:  # each milestone has its own fold, so the next one begins closed
+            report = [*super()._report(verdict, check, columns - len(BAR))]
             yield Fold(
                 "Why does my file do that?", Unfold(FIRST_REPORT_FOLD + verdict.progress.reached), report
             )
