@@ -12,7 +12,7 @@ from kvlab.course.mydb.registry import LOAD
 from kvlab.course.mydb.step import mydb_step
 from kvlab.course.verdict import Challenge, Check, CheckOutcome, CheckStatus, DayAttempt
 from kvlab.lab.progress import challenge_search
-from kvlab.lab.progress.challenge_search import result_lines
+from kvlab.lab.progress.challenge_search import progress_lines, result_lines
 
 # It keeps no promise, so three servers get through the day at once.
 NO_MESSAGES = """
@@ -89,3 +89,11 @@ def test_result_says_where_and_why_one_server_less_failed():
     assert "With 11 servers, over 1% of the day's customers got no ok. Most were late." in said
     crashed = words(Challenge(through=through, last_failed=replace(failed, problem="n2 crashes.")))
     assert crashed.endswith('"the rush". n2 crashes.')
+
+
+@pytest.mark.parametrize(
+    ("servers", "said"), [(3, []), (4, ["3 servers are too few."]), (5, ["3 to 4 servers are too few."])]
+)
+def test_progress_names_the_sizes_that_have_failed(servers, said):
+    _trying, *lines = progress_lines(DayAttempt(servers=servers), 80)
+    assert [text for text, _ in lines] == said

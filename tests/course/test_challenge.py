@@ -1,6 +1,8 @@
 """The open challenge follows the checks in a process of its own, and never changes the points."""
 
 import json
+import os
+from itertools import chain, repeat
 
 import pytest
 from msgspec.structs import replace
@@ -8,6 +10,7 @@ from msgspec.structs import replace
 from kvlab.course.digests import digest
 from kvlab.course.mydb.registry import LOAD
 from kvlab.course.mydb.step import mydb_step
+from kvlab.course.runner.challenge_job import run_challenge
 from kvlab.course.runner.child_process import GraderProcess, challenge_in_a_process
 from kvlab.course.runner.job import CheckOptions
 from kvlab.course.verdict import Challenge, Check, CheckOutcome, DayAttempt
@@ -85,3 +88,11 @@ def test_result_keeps_the_last_cluster_that_failed():
     for attempt in (DayAttempt(servers=3, is_over=True), failed, DayAttempt(servers=5), through):
         found = found.with_attempt(attempt)
     assert found == Challenge(through=through, last_failed=failed)
+
+
+def test_search_ends_when_its_parent_process_is_gone(tmp_path, monkeypatch):
+    (path := tmp_path / "mydb_load.py").write_text(NO_MESSAGES)
+    monkeypatch.setattr(os, "getppid", chain([7, 7], repeat(1)).__next__)
+    answers = []
+    found = run_challenge(path, digest(NO_MESSAGES), CheckOptions(restricted=False), answers.append)
+    assert (found, len(answers)) == (Challenge(), 1)
