@@ -1,5 +1,7 @@
 """A check's run under load plays in the load tab's charts, with the numbers of its report."""
 
+import re
+
 import pytest
 from click.testing import CliRunner
 from msgspec.structs import replace
@@ -41,15 +43,22 @@ def collapse():
     return checked(CHAPTER_9, STEP.bad_day)
 
 
+@pytest.fixture(scope="module")
+def rush():
+    """Its queues differ. In the collapse, all have reached their limit."""
+    return checked(CHAPTER_9, "sheds_load")
+
+
 @pytest.mark.parametrize("size", [(80, 24), (120, 40)], ids=str)
-def test_result_has_the_judged_time_and_the_queues_of_the_report(collapse, size):
-    run, found = recorded(collapse), collapse.failure.counterexample
+def test_result_has_the_judged_time_and_the_queues_of_the_report(rush, size):
+    run, found = recorded(rush), rush.failure.counterexample
     shown = screen(run, len(run.samples), size)
     assert found.headline in " ".join(shown.split())
     assert "judged: " in shown
     for server in found.load.servers:
         assert f"100%{server.queued:>6,}" in shown
     assert "by method" in " ".join(shown.split())
+    assert re.search(r"n\d's work goes to", shown)
 
 
 def test_replay_begins_while_all_is_well(collapse):
@@ -100,4 +109,4 @@ def test_check_offers_the_replay_and_plain_prints_a_table(tmp_path, monkeypatch)
     assert "Step through" not in offered
     table = CliRunner().invoke(main, [*command, "--play", "--plain"]).output
     assert "offered  retries  served" in table
-    assert f"{RETRY_RUSH_RATE}/s" in table
+    assert re.search(rf"n\d +\d+% +\d+  {RETRY_RUSH_RATE}/s", table)
