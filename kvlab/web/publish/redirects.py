@@ -21,7 +21,9 @@ from kvlab.grade.autograder import pack_wheel
 
 MOVED = Path(__file__).parents[3] / "docs" / "moved.toml"
 
-OLD_VERSIONS = ("0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0")
+OLD_VERSIONS = (
+    "0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0", "0.11.0",
+)  # fmt: skip
 """The versions whose wheel was on the site. To update, readers type the same `pip` line again."""
 
 OLD_PICTURES = (
