@@ -10,7 +10,7 @@ from functools import partial
 from pathlib import Path
 
 from bench.figure import Figure
-from bench.release import command_s, no_slower, with_release, with_starter_docstring
+from bench.release import command_s, no_slower, with_release
 from kvlab.course.catalog import our_projects
 from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.mydb.step import mydb
@@ -47,7 +47,7 @@ def _against_release(release: Path) -> Iterator[Figure]:
         count = len(mydb(chapter).milestones)
         for student, done in {"ann": count, "ben": count // 2, "eva": 1}.items():
             (folder := release / "class" / student).mkdir(parents=True, exist_ok=True)
-            text = with_starter_docstring(solution_text(chapter, done))
+            text = solution_text(chapter, done)
             (folder / mydb(chapter).piece).write_text(text, encoding="utf-8")
     one_round = partial(command_s, release, "grade", release / "class", "--jobs", "1")
     yield from no_slower("CPU of grading mydb-5 to mydb-9", one_round)

@@ -10,7 +10,7 @@ from functools import partial
 from pathlib import Path
 
 from bench.figure import Figure
-from bench.release import command_s, no_slower, with_release, with_starter_docstring
+from bench.release import command_s, no_slower, with_release
 from tests.cases import repairs
 from tests.projects import designs
 
@@ -32,7 +32,7 @@ def _mydb(release: Path) -> Iterator[Figure]:
     solution = release / "solution.py"
     for chapter in range(1, 10):
         text = (release / "docs" / "designs" / f"chapter_{chapter}.py").read_text(encoding="utf-8")
-        solution.write_text(with_starter_docstring(text), encoding="utf-8")
+        solution.write_text(text, encoding="utf-8")
         yield from _check(release, f"mydb-{chapter}", solution)
 
 

@@ -33,13 +33,10 @@ from pathlib import Path
 import kvlab
 
 design = Path(kvlab.__file__).parents[1] / "docs" / "designs" / "chapter_9.py"
-settings, options = {"service_time": "1ms"}, "arrivals=random patience=300ms"
-if kvlab.__version__ == "0.10.0":  # it has no queues
-    settings, options = {}, ""
-with kvlab.Cluster(design, nodes=50, **settings) as cluster:
+with kvlab.Cluster(design, nodes=50, service_time="1ms") as cluster:
     cluster.wait("1s")
     began = time.process_time()
-    [result] = cluster.run(f"load 2500/s for 2s keys=5000 reads=80% {options}")
+    [result] = cluster.run("load 2500/s for 2s keys=5000 reads=80% arrivals=random patience=300ms")
     print(time.process_time() - began, result.partition(": ")[2])
 """
 
@@ -118,10 +115,6 @@ def highest_rate(can_serve: Callable[[int], bool]) -> int:
 
 def cost_of_a_request(release: Path) -> Iterator[Figure]:
     """Send a load to `chapter_9.py` on 50 simulated servers. Each version runs its own copy of that file."""
-    limits = release / "kvlab" / "stage.py"
-    if limits.exists():  # 0.10.0 allows only 12 nodes
-        text = limits.read_text(encoding="utf-8")
-        limits.write_text(text.replace("\nNODES_MAX = 12\n", "\nNODES_MAX = 50\n"), encoding="utf-8")
 
     def one_round() -> tuple[float, float]:
         ours, theirs = side_by_side(release, ["-c", LOADING])

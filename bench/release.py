@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import re
 import subprocess
 import sys
 import zipfile
@@ -16,10 +15,9 @@ from typing import NamedTuple
 import click
 
 from bench.figure import Figure, Ratio
-from kvlab.course.mydb.solutions import solution_text
 
 ROOT = Path(__file__).resolve().parent.parent
-RELEASE = "6b2333b8"
+RELEASE = "f7638ab5"
 """The commit of the last release."""
 SLOWER_AT_MOST = 1.1
 """The limit of every time, divided by the release's time. The tenth is the tolerance for noise."""
@@ -62,17 +60,6 @@ def unpack_release(folder: Path) -> bool:
     with zipfile.ZipFile(archive) as files:
         files.extractall(folder)
     return True
-
-
-def with_starter_docstring(solution: str) -> str:
-    """Return a solution of mydb with the module docstring that a student's file has.
-
-    0.10.0 chooses the fuzzer's waits by words in the file, even in a docstring. So it would give our
-    chapter_9.py, which has its own docstring, shorter runs than this version does.
-    """
-    docstring = re.compile(r'\A""".*?"""', re.DOTALL)
-    [starters] = docstring.findall(solution_text(0))
-    return docstring.sub(starters, solution)
 
 
 def no_slower(what: str, one_round: Callable[[], tuple[float, float]], unit: str = "s") -> Iterator[Figure]:

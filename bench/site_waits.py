@@ -22,7 +22,7 @@ import psutil
 
 from bench.figure import Figure
 from bench.ports import missing_tools
-from bench.release import RELEASE, ROOT, no_slower, unpack_release, with_starter_docstring
+from bench.release import RELEASE, ROOT, no_slower, unpack_release
 from bench.site import SITE
 from bench.site_failures import PATIENCE_MS
 from bench.waits import SLOW_FILE, milestone_files
@@ -181,6 +181,6 @@ def _opened(browser: Browser, address: str, chapter: int, cores: int = 2) -> Ite
 def _check(page: Page, text: str) -> Wait:
     """A reader writes for a while first. So Python has started, and the last trace is done."""
     page.wait_for_function(IS_IDLE, polling=100)
-    wait = Wait(*page.evaluate(CHECK, with_starter_docstring(text)))
+    wait = Wait(*page.evaluate(CHECK(text)))
     assert wait.outcome, page.inner_text(".kv-verdict")
     return wait

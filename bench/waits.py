@@ -17,7 +17,7 @@ from pathlib import Path
 from statistics import median
 
 from bench.figure import Figure
-from bench.release import ROOT, no_slower, with_release, with_starter_docstring
+from bench.release import ROOT, no_slower, with_release
 from bench.verdict import TYPING_S
 from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.mydb.step import mydb
@@ -56,7 +56,7 @@ class Reader:
 
     def save(self, chapter: int, text: str) -> None:
         """Add a new statement, so no stored result fits."""
-        step, changed = mydb(chapter), f"{with_starter_docstring(text)}\nSAVE = {next(_saves)}\n"
+        step, changed = mydb(chapter), f"{text}\nSAVE = {next(_saves)}\n"
         (self.folder / step.place).mkdir(exist_ok=True)
         (self.folder / step.place / step.piece).write_text(changed, encoding="utf-8")
 

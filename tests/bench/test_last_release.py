@@ -1,6 +1,5 @@
 """The benchmarks can run the last release's code, and fail if this code is slower."""
 
-import ast
 import os
 import subprocess
 import sys
@@ -9,8 +8,7 @@ from contextlib import nullcontext
 import pytest
 
 from bench import fuzz, release, simulator, site_waits
-from bench.release import ROOT, no_slower, side_by_side, unpack_release, with_release, with_starter_docstring
-from kvlab.course.mydb.solutions import solution_text
+from bench.release import ROOT, no_slower, side_by_side, unpack_release, with_release
 
 SCRIPTS = (ROOT / "bench" / "replay.py").read_text(encoding="utf-8"), fuzz.FUZZING
 
@@ -35,13 +33,6 @@ def test_comparison_repeats_until_a_round_is_within_the_tolerance(our_times, ver
     times = iter(our_times)
     ratio, ours = no_slower("a check", lambda: (next(times), 2))
     assert (ratio.verdict, ours.runs) == (verdict, our_times)
-
-
-def test_last_solution_gets_the_starters_docstring_and_keeps_its_code():
-    starter, solution = ast.parse(solution_text(0)), ast.parse(solution_text(9))
-    changed = ast.parse(with_starter_docstring(solution_text(9)))
-    assert ast.get_docstring(changed) == ast.get_docstring(starter) != ast.get_docstring(solution)
-    assert [*map(ast.dump, changed.body[1:])] == [*map(ast.dump, solution.body[1:])]
 
 
 @pytest.mark.parametrize(("took_s", "verdict"), [(0.9, "ok"), (1.0, "ok"), (1.15, "MISSED")])
