@@ -112,6 +112,7 @@ def test_lists_are_there_for_each_release():
         "bb8ca54e",
         "04043527",
         "6b2333b8",
+        "f7638ab5",
     }
     assert all(promised(name) for name in LISTS)
     assert set(frozen("withdrawn")) <= {line for name in LISTS for line in frozen(name)}
