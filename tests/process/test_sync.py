@@ -127,7 +127,7 @@ def syncs_its_log(world, node) -> bool:
 @pytest.mark.processes
 @pytest.mark.parametrize(
     ("stage", "sync", "folder", "syncs"),
-    [(10, False, True, False), (10, None, False, False), (1, None, True, False), (1, True, True, True)],
+    [(10, False, True, False), (10, None, False, False), (1, None, True, True), (1, False, True, False)],
 )
 def test_which_nodes_sync(stage, sync, folder, syncs, tmp_path) -> None:
     async def main():
