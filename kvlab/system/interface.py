@@ -93,7 +93,10 @@ class System(ABC):
 
     @abstractmethod
     def ctrl_c_held_back(self) -> AbstractContextManager[None]:
-        """Keep Ctrl-C from the `multiprocessing` children that start in this block, for their whole life."""
+        """Keep Ctrl-C from the `multiprocessing` children that start in this block, for their whole life.
+
+        This process gets it after the block.
+        """
 
     @abstractmethod
     def shell_command(self, words: Sequence[str]) -> str:

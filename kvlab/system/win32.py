@@ -93,7 +93,6 @@ _WSAIoctl = _function("ws2_32", "WSAIoctl", BOOL, HANDLE, DWORD, *_BUFFER, *_BUF
 _SET_INTERRUPT = ctypes.cast(ctypes.pythonapi.PyErr_SetInterruptEx, c_void_p)
 
 SetConsoleMode = _function("kernel32", "SetConsoleMode", BOOL, HANDLE, DWORD)
-SetConsoleCtrlHandler = _function("kernel32", "SetConsoleCtrlHandler", BOOL, c_void_p, BOOL)
 SetErrorMode = _function("kernel32", "SetErrorMode", UINT, UINT)
 
 

@@ -6,6 +6,7 @@ happens, Windows closes the handle and kills the job's processes, even paused on
 
 from __future__ import annotations
 
+import _winapi
 import asyncio
 import errno
 import faulthandler
@@ -43,6 +44,9 @@ SELECT_SOCKETS_MAX = 512
 SQLITE_LOCK_PAGE = 2**30, 512
 """The offset and the length of the bytes that SQLite locks in a database file."""
 
+CREATION_FLAGS = 5
+"""The index of that argument of CreateProcess."""
+
 KILLED = 0xC000013A
 """STATUS_CONTROL_C_EXIT, the exit code after Ctrl-Break or a closed window. We use it for our own kills."""
 _FROM_OUTSIDE = (KILLED, 1, 0xFFFFFFFF, signal.SIGTERM)
@@ -63,10 +67,15 @@ class _Child(subprocess.Popen[bytes]):
         try:
             self.job = win32.new_job(self.pid, win32.JOB_OBJECT_LIMIT_KILL_ON_JOB_CLOSE)
         except OSError:
-            self.kill()
+            self.terminate()
             self.wait()
             raise
         weakref.finalize(self, win32.close, self.job)
+
+    @override
+    def kill(self) -> None:
+        """End its job. After Popen's `kill`, `wait` can return while a dying process still has its files."""
+        win32.terminate_job(self.job, KILLED)
 
     @override
     def wait(self, timeout: float | None = None) -> int:
@@ -129,7 +138,8 @@ class Windows(System):
         """Only * makes a pattern, because no name has one. click would also change $a, %a% and [a]."""
 
         def matches(word: str) -> list[str]:
-            return sorted(glob.glob(glob.escape(word).replace("[*]", "*"))) if "*" in word else []  # noqa: PTH207
+            pattern = glob.escape(os.path.expanduser(word)).replace("[*]", "*")  # noqa: PTH111
+            return sorted(glob.glob(pattern)) if "*" in word else []  # noqa: PTH207
 
         return [name for word in sys.argv[1:] for name in matches(word) or [word]]
 
@@ -182,11 +192,26 @@ class Windows(System):
     @override
     @contextmanager
     def ctrl_c_held_back(self) -> Iterator[None]:
-        win32.SetConsoleCtrlHandler(None, True)  # a child inherits this
+        """A child in a group of its own gets no Ctrl-C. `multiprocessing` has no option for that.
+
+        A child would also inherit `SetConsoleCtrlHandler(NULL, TRUE)`, but that discards our own Ctrl-C.
+        """
+        create, held = _winapi.CreateProcess, []
+
+        def create_in_own_group(*arguments: Any) -> tuple[int, int, int, int]:
+            changed = list(arguments)
+            changed[CREATION_FLAGS] |= subprocess.CREATE_NEW_PROCESS_GROUP
+            return create(*changed)
+
+        handler = signal.signal(signal.SIGINT, lambda number, _: held.append(number))
+        vars(_winapi)["CreateProcess"] = create_in_own_group
         try:
             yield
         finally:
-            win32.SetConsoleCtrlHandler(None, False)
+            vars(_winapi)["CreateProcess"] = create
+            signal.signal(signal.SIGINT, handler)
+            if held:
+                signal.raise_signal(signal.SIGINT)
 
     @override
     def shell_command(self, words: Sequence[str]) -> str:
