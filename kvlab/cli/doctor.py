@@ -169,8 +169,14 @@ def check_loopback() -> Diagnosis:
     return ok("loopback", "connections to 127.0.0.1 work")
 
 
+def can_name_callers() -> bool:
+    from kvlab.system.socket_process import psutil_tells
+
+    return kernel_tells() or psutil_tells()
+
+
 def check_other_users(refused: bool) -> Diagnosis:
-    """Say whether other users of this machine can use a cluster. `refused`: the kernel says who connects."""
+    """Say whether other users of this machine can use a cluster. `refused`: the system says who connects."""
     says = "could use your clusters. Do you share this machine? Then start them with --password"
     return ok("other users", "can't use your clusters, unless they know the --password" if refused else says)
 
@@ -402,7 +408,7 @@ def examine() -> Iterator[Diagnosis]:
     yield check_optimized(sysconfig.get_config_var("CONFIG_ARGS"))
     yield from check_dependencies(own_requirements())
     yield check_loopback()
-    yield check_other_users(kernel_tells())
+    yield with_psutil("other users", lambda: check_other_users(can_name_callers()))
     yield from check_child()
     yield check_open_files(OS.open_files_limit())
     yield with_psutil("memory", lambda: check_memory(available_memory_mb()))

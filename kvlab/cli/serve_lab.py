@@ -37,8 +37,8 @@ def serve_command(
 
     STAGE is a stage number, or a Python file with your own design. Without STAGE, the book opens.
 
-    Each browser tab gets its own cluster, which stops when you close the tab. Other machines can connect only
-    if you set up a tunnel or a proxy.
+    It prints an address with a secret token. Each browser tab gets its own cluster, which stops when you
+    close the tab. Other machines can connect only if you set up a tunnel or a proxy.
     """
     if importlib.util.find_spec("textual_serve") is None:
         raise KvlabError("kvlab serve needs one more package. Run: `python -m pip install textual-serve`")

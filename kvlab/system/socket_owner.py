@@ -32,16 +32,20 @@ _ANSWER = struct.Struct("=IHHII BBBB 48x 12x II")
 Address = tuple[str, int]
 
 
-@cache
-def kernel_tells() -> bool:
-    """Return whether this works here: on Linux, unless a sandbox forbids it.
+def has_clients_from_outside() -> bool:
+    """Return whether this is WSL or a codespace.
 
-    It's also False in WSL and in a codespace. There, clients can connect from outside, through Windows or
-    GitHub's proxy, so Linux doesn't know their user. And these machines have only one user anyway.
+    There, clients connect through Windows or GitHub's proxy, so Linux doesn't know their user.
     """
     if sys.platform != "linux":
         return False
-    if "microsoft" in os.uname().release.lower() or os.environ.get("CODESPACES") == "true":
+    return "microsoft" in os.uname().release.lower() or os.environ.get("CODESPACES") == "true"
+
+
+@cache
+def kernel_tells() -> bool:
+    """Return whether this works here: on Linux, unless a sandbox forbids it, or clients come from outside."""
+    if sys.platform != "linux" or has_clients_from_outside():
         return False
     try:
         with (

@@ -47,10 +47,15 @@ class Served(psutil.Popen):
         self.said = [self.stdout.readline()]
         while self.said[-1] and "Ctrl-C ends the lab" not in self.said[-1]:
             self.said.append(self.stdout.readline())
+        self.token = re.search(r"/([0-9a-f]{32})/ ", "".join(self.said))[1]
         self.port = int(re.findall(r"\d{4,}", "".join(self.said))[0])
 
     @property
     def page(self) -> str:
+        return f"http://127.0.0.1:{self.port}/{self.token}"
+
+    @property
+    def origin(self) -> str:
         return f"http://127.0.0.1:{self.port}"
 
 
@@ -107,13 +112,13 @@ def ended(processes: list[psutil.Process]) -> bool:
 
 def test_a_browser_tab_has_its_own_lab_and_ends_it(served: Served) -> None:
     assert "The book." in served.said[0]
-    assert f"http://localhost:{served.port}/ " in served.said[1]
+    assert f"http://localhost:{served.port}/{served.token}/ " in served.said[1]
 
     async def browse() -> list[psutil.Process]:
         async with aiohttp.ClientSession() as browser:
             async with browser.get(served.page) as page:
                 assert page.status == 200
-            async with browser.ws_connect(f"{served.page}/ws", origin=served.page) as tab:
+            async with browser.ws_connect(f"{served.page}/ws", origin=served.origin) as tab:
                 await open_the_cluster(tab)
                 await tab.send_json(["stdin", "k1"])
                 await sees(tab, "0/1 up")
@@ -127,11 +132,14 @@ def test_a_browser_tab_has_its_own_lab_and_ends_it(served: Served) -> None:
 def test_a_server_that_nohup_started_and_its_tabs_go_on_after_a_hang_up(tmp_path):
     async def browse(served):
         address = f"{served.page}/ws"
-        async with aiohttp.ClientSession() as browser, browser.ws_connect(address, origin=served.page) as tab:
+        async with (
+            aiohttp.ClientSession() as browser,
+            browser.ws_connect(address, origin=served.origin) as tab,
+        ):
             await open_the_cluster(tab)
             for process in (served, *served.children(recursive=True)):  # as a shell does to its job
                 process.send_signal(signal.SIGHUP)
-            async with browser.ws_connect(address, origin=served.page) as another:
+            async with browser.ws_connect(address, origin=served.origin) as another:
                 await sees(another, "1/1 up")  # where the first tab is
             await tab.send_json(["stdin", "k1"])
             await sees(tab, "0/1 up")
@@ -145,7 +153,7 @@ def test_a_server_that_ends_also_ends_its_labs(served: Served, how: str) -> None
     async def browse() -> list[psutil.Process]:
         async with (
             aiohttp.ClientSession() as browser,
-            browser.ws_connect(f"{served.page}/ws", origin=served.page) as tab,
+            browser.ws_connect(f"{served.page}/ws", origin=served.origin) as tab,
         ):
             await open_the_cluster(tab)
             running: list[psutil.Process] = served.children(recursive=True)
@@ -196,6 +204,16 @@ def test_other_pages_and_host_names_are_refused(served: Served) -> None:
     assert listening == {"127.0.0.1"}
 
 
+def test_caller_that_knows_only_the_port_gets_nothing(shared: Served) -> None:
+    async def get(path):
+        async with aiohttp.ClientSession() as browser, browser.get(shared.origin + path) as page:
+            return page.status, shared.token in f"{page.headers}{await page.text()}"
+
+    for path in ("/", "/ws", "/static/", f"/{'0' * 32}/ws", f"/{shared.token[:-1]}/ws"):
+        assert asyncio.run(get(path)) == (403, False), path
+    assert text(shared, "") == text(shared, "/")
+
+
 def test_localhost_works_through_a_tunnel_from_any_port(shared: Served) -> None:
     for host in ("localhost:9000", "127.0.0.1:80", "[::1]:9000", "LOCALHOST"):
         assert status(shared, host, f"http://{host}") == 101, host
@@ -204,6 +222,7 @@ def test_localhost_works_through_a_tunnel_from_any_port(shared: Served) -> None:
 def test_second_server_takes_another_port(shared: Served, tmp_path: Path) -> None:
     with serving(tmp_path) as second:
         assert second.port != shared.port
+        assert second.token != shared.token
         assert status(second, f"localhost:{second.port}") == 101
 
 
@@ -218,7 +237,7 @@ def test_server_on_a_jupyterhub_prints_its_address_there(tmp_path: Path) -> None
     with serving(
         tmp_path, "--host-name", "hub.example.org", JUPYTERHUB_SERVICE_PREFIX="/user/ann/"
     ) as server:
-        assert f"Open hub.example.org/user/ann/proxy/{server.port}/ in" in server.said[1]
+        assert f"Open hub.example.org/user/ann/proxy/{server.port}/{server.token}/ in" in server.said[1]
 
 
 def test_server_on_the_other_side_of_ssh_says_how_to_open_a_tunnel(tmp_path: Path) -> None:
@@ -239,6 +258,7 @@ def test_codespace_needs_no_option(tmp_path: Path) -> None:
     codespace = {"CODESPACE_NAME": "odd-pear", "GITHUB_CODESPACES_PORT_FORWARDING_DOMAIN": "app.github.dev"}
     with serving(tmp_path, **codespace) as server:
         shown = f"odd-pear-{server.port}.app.github.dev"
+        assert f"https://{shown}/{server.token}/ " in server.said[1]
         assert status(server, shown, f"https://{shown}") == 101
         assert status(server, shown, f"http://localhost:{server.port}") == 101
         assert status(server, "odd-plum-80.app.github.dev") == 403

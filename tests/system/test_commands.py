@@ -30,6 +30,8 @@ def test_doctor_finds_nothing_that_fails():
         findings = json.loads(doctor.stdout.read())["findings"]
     assert [one for one in findings if one["verdict"] == "failed"] == []
     assert "pause" in [one["check"] for one in findings]
+    if OS.is_windows:
+        assert any("can't use your clusters" in one["says"] for one in findings)
 
 
 def test_up_serves_redis_clients_on_every_node():
@@ -58,6 +60,25 @@ def test_ctrl_c_ends_up_and_its_nodes():
         nodes = descendants(up)
         assert "Traceback" not in up.communicate("\n", LIMIT_S)[0]
         assert (up.returncode, survivors(nodes)) == (0, [])
+
+
+CTRL_C_WHILE_A_WORKER_STARTS = """
+import multiprocessing, signal
+from kvlab.system import OS
+worker = multiprocessing.get_context("spawn").Process(target=int)
+try:
+    with OS.ctrl_c_held_back():
+        signal.raise_signal(signal.SIGINT)
+        worker.start()
+except KeyboardInterrupt:
+    worker.join()
+    print("interrupted", worker.exitcode)
+"""
+
+
+def test_ctrl_c_while_a_worker_starts_arrives_afterward():
+    with python("-c", CTRL_C_WHILE_A_WORKER_STARTS) as program:
+        assert program.stdout.read().split() == ["interrupted", "0"]
 
 
 def test_ctrl_c_ends_a_check_and_its_grader(tmp_path):
@@ -143,9 +164,9 @@ def test_tab_of_serve_kills_a_real_node_and_ends_when_it_closes_or_with_its_serv
             await end(tab)
             return await asyncio.to_thread(survivors, started)
 
-    address = f"http://127.0.0.1:{(port := next_ports())}/ws"
-    with kvlab("serve", 1, "--port", port, cwd=tmp_path, LC_ALL="C.UTF-8") as server:
-        read_until(server, "Ctrl-C ends the lab")
+    with kvlab("serve", 1, "--port", next_ports(), cwd=tmp_path, LC_ALL="C.UTF-8") as server:
+        page = re.search(r"http://localhost(\S+)", read_until(server, "Ctrl-C ends the lab")[-1])
+        address = f"http://127.0.0.1{page[1]}ws"
         assert asyncio.run(left_after(lambda tab: tab.close())) == []
         assert asyncio.run(left_after(lambda _: asyncio.to_thread(server.kill))) == []
 
@@ -232,11 +253,12 @@ def test_editor_gets_a_path_with_odd_letters(tmp_path, monkeypatch):
 def test_arguments_arrive_as_typed_and_only_a_star_makes_a_pattern(tmp_path):
     for name in "a1.py", "b1.py":
         (tmp_path / name).touch()
-    typed = ["a[1].py", "$$", "%PATH%", "*.toml", "*.py"]
+    typed = ["a[1].py", "$$", "%PATH%", "*.toml", "*.py", "~/b*.py"]
     program = "import json; from kvlab.system import OS; print(json.dumps(OS.expanded_argv()))"
-    with python("-c", program, *typed, cwd=tmp_path) as process:
+    with python("-c", program, *typed, cwd=tmp_path, USERPROFILE=str(tmp_path)) as process:
         arrived = json.loads(process.stdout.read())
-    assert arrived == ([*typed[:-1], "a1.py", "b1.py"] if OS.is_windows else typed)
+    matches = ["a1.py", "b1.py", str(tmp_path / "b1.py")]
+    assert arrived == ([*typed[:-2], *matches] if OS.is_windows else typed)
     with kvlab("run", "a[1].py", cwd=tmp_path) as run:
         assert "a[1].py" in run.stdout.read()
 

@@ -1,8 +1,10 @@
 """The lab in a browser. Each browser tab gets its own lab process, and so its own cluster.
 
 textual-serve does the work. We check the caller, because a page can type commands and save files. Only this
-server's own pages may connect, in a browser of the user who runs it. To listen only on loopback isn't enough:
+server's own pages may connect, at an address with a secret token. To listen only on loopback isn't enough:
 every page in your browser can reach loopback, and so can other users of the machine.
+
+The token is in the path. A browser would send a cookie to each port of localhost, also to another user's.
 """
 
 from __future__ import annotations
@@ -11,6 +13,7 @@ import asyncio
 import errno
 import os
 import re
+import secrets
 import sys
 from collections.abc import Awaitable, Callable, Sequence
 from pathlib import Path
@@ -34,6 +37,8 @@ SHUTDOWN_S = 0.1
 OWN_NAMES = {"localhost", "127.0.0.1", "[::1]"}
 """Host names that lead to this machine, or through a tunnel to it. No other web site can have them."""
 
+NO_TOKEN = "This lab needs the whole address that `kvlab serve` has printed. Each start has a new one.\n"
+
 
 class LabServer(Server):
     """Serve `kvlab lab` with these arguments until Ctrl-C or SIGTERM.
@@ -45,17 +50,20 @@ class LabServer(Server):
         command = OS.shell_command([sys.executable, "-m", "kvlab", "lab", *arguments])
         super().__init__(command, port=port or 0, title="kvlab")
         self._host_names = [name.lower() for name in host_names]
+        self._token = secrets.token_hex(16)
 
     async def _make_app(self) -> web.Application:
-        application = await super()._make_app()
-        application.middlewares.append(self._only_own_pages)
+        lab = await super()._make_app()
+        lab.router.add_get("", self.handle_index)  # the page adds the missing slash
+        application = web.Application(middlewares=[self._only_own_pages])
+        application.add_subapp(f"/{self._token}", lab)
         return application
 
     @web.middleware
     async def _only_own_pages(
         self, request: web.Request, handler: Callable[[web.Request], Awaitable[web.StreamResponse]]
     ) -> web.StreamResponse:
-        """Refuse requests for another host name, or from another page.
+        """Refuse requests for another host name, from another page, or without the token.
 
         Without the first, a web site could send its readers here by changing the address of its own name (DNS
         rebinding). Its page would then count as ours.
@@ -71,6 +79,8 @@ class LabServer(Server):
             }  # GitHub's proxy replaces it with the second
             if origin not in own and (name := name_of(origin)) not in proxies:
                 self._refuse(f"a page of {name or 'an unknown site'} tried to connect", name)
+        if not request.path.startswith(f"/{self._token}"):
+            raise web.HTTPForbidden(text=NO_TOKEN)
         return await handler(request)
 
     def _refuse(self, what: str, name: str) -> None:
@@ -93,7 +103,7 @@ class LabServer(Server):
         for port in [self.port] if self.port else range(FIRST_PORT, 65536):
             self.port = port
             try:
-                return await listen(make, port, refusal=other_user())
+                return await listen(make, port, refusal=other_user(), needs_token=True)
             except OSError as error:
                 if error.errno != errno.EADDRINUSE:
                     raise
@@ -104,10 +114,12 @@ class LabServer(Server):
 
     def _invitation(self) -> str:
         """Say how to open the page in a browser."""
-        page = f"http://localhost:{self.port}/"
+        page = f"http://localhost:{self.port}/{self._token}/"
         user = os.environ.get("JUPYTERHUB_SERVICE_PREFIX")
         if user and self._host_names:
-            return f"Open {self._host_names[0]}{user}proxy/{self.port}/ in your browser."
+            return f"Open {self._host_names[0]}{user}proxy/{self.port}/{self._token}/ in your browser."
+        if names := codespace(self.port):
+            return f"Open https://{names.pop()}/{self._token}/ in your browser."
         if "SSH_CONNECTION" in os.environ:
             return (
                 "In a new terminal on your own computer, log in here again, with this after `ssh`:\n\n"

@@ -1,7 +1,7 @@
-"""Listen on a loopback port, and serve only the user who runs this process, and root.
+"""Listen on a loopback port, and serve only the user who runs this process. On Linux, also root.
 
-Where the kernel can't tell who connects (`socket_owner.kernel_tells`), every user of the machine is served.
-`kvlab doctor` says so, and `--password` helps.
+Where the system can't name the caller, every user of the machine is served: a plain `redis-cli` has no
+secret to show. `kvlab doctor` says so, and `--password` helps.
 """
 
 from __future__ import annotations
@@ -9,9 +9,10 @@ from __future__ import annotations
 import asyncio
 import socket
 from collections.abc import Callable
+from functools import partial
 from typing import cast
 
-from kvlab.system.socket_owner import caller, kernel_tells, own_users
+from kvlab.system.socket_owner import Address, caller, kernel_tells, own_users
 from kvlab.world.process.loopback import open_port
 
 GOODBYE_S = 1.0
@@ -21,11 +22,21 @@ GOODBYES_MAX = 16
 
 
 async def listen(
-    make: Callable[[], asyncio.Protocol], at: int | socket.socket, refusal: bytes = b""
+    make: Callable[[], asyncio.Protocol],
+    at: int | socket.socket,
+    refusal: bytes = b"",
+    *,
+    needs_token: bool = False,
 ) -> asyncio.Server:
-    """Serve on this socket or port (0: any free one). Other users get `refusal`, and nothing else."""
-    refused: set[asyncio.Transport] = set()
-    serves = (lambda: Entrance(make, refusal, refused)) if kernel_tells() else make
+    """Serve on this socket or port (0: any free one). Other users get `refusal`, and nothing else.
+
+    `needs_token`: the protocol itself keeps other users out, so it needs no slow search for the caller.
+    """
+    serves = make
+    if kernel_tells():
+        serves = partial(Entrance, make, refusal, set())
+    elif not needs_token:
+        serves = partial(SlowEntrance, make, refusal, set())
     opened = at if isinstance(at, socket.socket) else open_port(at)
     return await asyncio.get_running_loop().create_server(serves, sock=opened)
 
@@ -41,10 +52,16 @@ class Entrance(asyncio.Protocol):
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast(asyncio.Transport, transport)  # uvloop's has another base class
         if caller(transport) in own_users():
-            protocol = self._make()
-            self._transport.set_protocol(protocol)
-            protocol.connection_made(transport)
-            return
+            self._admit()
+        else:
+            self._refuse()
+
+    def _admit(self) -> None:
+        protocol = self._make()
+        self._transport.set_protocol(protocol)
+        protocol.connection_made(self._transport)
+
+    def _refuse(self) -> None:
         self._transport.write(self._refusal)
         if not self._refusal or len(self._refused) >= GOODBYES_MAX:
             self._transport.close()
@@ -55,3 +72,36 @@ class Entrance(asyncio.Protocol):
 
     def connection_lost(self, _: Exception | None) -> None:
         self._refused.discard(self._transport)
+
+
+class SlowEntrance(Entrance):
+    """Search for the caller's process in a thread, so the node goes on meanwhile. The connection waits."""
+
+    _received = b""
+
+    def connection_made(self, transport: asyncio.BaseTransport) -> None:
+        self._transport = cast(asyncio.Transport, transport)
+        ends = transport.get_extra_info("peername"), transport.get_extra_info("sockname")
+        asyncio.get_running_loop().run_in_executor(None, _may_enter, *ends).add_done_callback(self._decide)
+
+    def data_received(self, data: bytes) -> None:
+        """Keep the first data. uvloop reads it even if `connection_made` has paused the transport."""
+        self._received += data
+        self._transport.pause_reading()
+
+    def _decide(self, may_enter: asyncio.Future[bool]) -> None:
+        if self._transport.is_closing():
+            return
+        if not may_enter.result():
+            self._refuse()
+            return
+        self._transport.resume_reading()
+        self._admit()
+        if self._received and not self._transport.is_closing():
+            cast(asyncio.Protocol, self._transport.get_protocol()).data_received(self._received)
+
+
+def _may_enter(theirs: Address | None, ours: Address) -> bool:
+    from kvlab.system.socket_process import may_be_own_user  # a node starts faster without psutil
+
+    return theirs is not None and may_be_own_user(theirs, ours)
