@@ -24,12 +24,12 @@ jobs:
     runs-on: ubuntu-latest
     environment: { name: github-pages, url: "${{ steps.deployment.outputs.page_url }}" }
     steps:
-      - uses: actions/checkout@v6
-      - uses: actions/setup-python@v6
+      - uses: actions/checkout@v7
+      - uses: actions/setup-python@v7
         with: { python-version: "3.15" }
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with: { node-version: "26" }
-      - uses: actions/cache@v5
+      - uses: actions/cache@v6
         with: { path: build/engine, key: "engine-${{ hashFiles('kvlab/web/publish/bundle/pack.py', 'constraints.txt') }}" }
       - id: pages
         uses: actions/configure-pages@v6
