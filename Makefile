@@ -36,7 +36,7 @@ BIOME := @biomejs/biome@2.6.13
 # In containers Python is often told not to keep what it has compiled; each node would then compile kvlab again.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: help lab test test-rest test-oldest test-windows test-all sweep sweep-seeds sweep-load coverage generated lint lint-scripts check check-windows bench site zensical read test-site clean
+.PHONY: help lab test test-rest test-oldest test-windows test-all test-everything sweep sweep-seeds sweep-load coverage generated lint lint-scripts check check-windows bench site zensical read test-site clean
 
 help:  ## this list
 	@grep -hE '^[a-z-]+:.*## ' Makefile | sed -E 's/^([a-z-]+):.*## (.*)/  make \1	\2/'
@@ -89,6 +89,9 @@ test-windows: $(READY) check-windows  ## repeat the tests that depend on the sys
 
 test-all: check  ## lint, types and all tests but the site's
 	$(RUN) pytest $(ARGS)
+
+test-everything:  ## all that CI runs, with all of each corpus
+	@for target in test test-rest test-site test-oldest test-windows; do KVLAB_SAMPLE= $(MAKE) $$target || exit; done
 
 sweep: sweep-seeds sweep-load  ## search for new bugs: both of the next two
 

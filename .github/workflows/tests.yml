@@ -1,6 +1,7 @@
 # Runs the tests for each push: with the usual packages, and with the oldest and newest that pyproject.toml allows.
 # Also once a week, because the newest packages change without a push. The site's tests take longest, so a push
-# runs them once, with the usual packages. The oldest and newest get their turn once a week.
+# runs them once, with the usual packages. The oldest and newest get their turn once a week. A push takes a sample
+# of each corpus, and the weekly run all of it.
 name: Tests  # book.yml waits for the workflow with this name
 
 on:
@@ -29,8 +30,8 @@ jobs:
           - { python: "3.15", versions: newest }
     env: { PYTHON: python3, VERSIONS: "${{ matrix.versions }}" }
     steps:
-      - uses: actions/checkout@v6
-      - uses: actions/setup-python@v6
+      - uses: actions/checkout@v7
+      - uses: actions/setup-python@v7
         with: { python-version: "${{ matrix.python }}" }
       - run: bash .ci/run test test-rest
 
@@ -43,12 +44,25 @@ jobs:
         versions: ${{ fromJSON(github.event_name == 'schedule' && '["lowest", "newest"]' || '["pinned"]') }}
     env: { PYTHON: python3, VERSIONS: "${{ matrix.versions }}" }
     steps:
-      - uses: actions/checkout@v6
-      - uses: actions/setup-python@v6
+      - uses: actions/checkout@v7
+      - uses: actions/setup-python@v7
         with: { python-version: "${{ matrix.versions == 'lowest' && '3.14' || '3.15' }}" }
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with: { node-version: "26" }
       - run: bash .ci/run test-site
+
+  everything:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-latest
+    timeout-minutes: 180
+    env: { PYTHON: python3 }
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-python@v7
+        with: { python-version: "3.15" }
+      - uses: actions/setup-node@v7
+        with: { node-version: "26" }
+      - run: bash .ci/run test-everything
 
   # Each run has other seeds. The log has the first one: `make sweep SEED=...` repeats them.
   sweep:
@@ -57,8 +71,8 @@ jobs:
     timeout-minutes: 180
     env: { PYTHON: python3, SEED: "${{ github.run_number }}00" }
     steps:
-      - uses: actions/checkout@v6
-      - uses: actions/setup-python@v6
+      - uses: actions/checkout@v7
+      - uses: actions/setup-python@v7
         with: { python-version: "3.15" }
       - run: bash .ci/run sweep
 
@@ -72,8 +86,8 @@ jobs:
       matrix:
         python: ["3.14", "3.15"]
     steps:
-      - uses: actions/checkout@v6
-      - uses: actions/setup-python@v6
+      - uses: actions/checkout@v7
+      - uses: actions/setup-python@v7
         with: { python-version: "${{ matrix.python }}" }
       - run: python -m venv .venv
       - run: .venv\Scripts\python -m pip install -c constraints.txt -e '.[dev]'
@@ -88,8 +102,8 @@ jobs:
     timeout-minutes: 60
     env: { PYTHON: python3 }
     steps:
-      - uses: actions/checkout@v6
-      - uses: actions/setup-python@v6
+      - uses: actions/checkout@v7
+      - uses: actions/setup-python@v7
         with: { python-version: "3.15" }
       - run: brew install redis tmux
       # Without one of these, its tests would be skipped.

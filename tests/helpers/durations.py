@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import json
+import os
 from collections import Counter, defaultdict
 from pathlib import Path
 
 import pytest
+
+from tests.helpers import corpus
 
 Durations = dict[str, dict[str, float]]
 """Seconds by file, and then by part. A file has only the parts in which it has tests."""
@@ -35,6 +38,8 @@ def pytest_configure(config: pytest.Config) -> None:
     option = config.option
     if option.part or option.keyword or option.markexpr or any("::" in word for word in config.args):
         raise pytest.UsageError("--record-durations needs whole files: leave out --part, -k, -m and `::`.")
+    if os.environ.get(corpus.VARIABLE):
+        raise pytest.UsageError(f"--record-durations needs whole files: unset {corpus.VARIABLE}.")
     config.pluginmanager.register(Recorder(config))
 
 

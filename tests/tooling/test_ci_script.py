@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import shutil
 import signal
 import subprocess
@@ -79,6 +80,19 @@ def test_ci_runs_only_the_targets_that_it_gets_and_needs_browsers_only_for_the_s
     done = ci_run(tmp_path, ["make", "git", "curl", "python3"], UBUNTU, "test", "test-rest")
     assert done.returncode == 0, done.stderr
     assert done.stdout.endswith("installing redis-server\nmake test\nmake test-rest\n")
+
+
+@pytest.mark.parametrize(
+    ("targets", "samples"),
+    [([], ["", *["c0ffee"] * 4]), (["test-everything"], [""]), (["sweep"], [""])],
+)
+def test_commit_chooses_the_sample_of_all_but_the_readmes_tests(tmp_path: Path, targets, samples) -> None:
+    for name, script in {"make": 'echo "sample=$KVLAB_SAMPLE"', "git": "echo c0ffee"}.items():
+        (tmp_path / name).write_text(f"#!/bin/bash\n{script}\n")
+        (tmp_path / name).chmod(0o755)
+    done = ci_run(tmp_path, [name for name in GITHUB_HAS if name not in ("make", "git")], UBUNTU, *targets)
+    assert re.findall(r"sample=(.*)", done.stdout) == samples
+    assert (tmp_path / "WebKitWebDriver").exists() == (targets != ["sweep"])
 
 
 def test_ci_stops_at_the_first_target_that_fails(tmp_path: Path) -> None:

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import subprocess
 import sys
+from collections import Counter
 from pathlib import Path
 from xml.etree import ElementTree
 
@@ -107,14 +109,28 @@ def test_smoke(): subprocess.run(["true"])
 """
 
 
-def complaints(folder: Path, text: str, *words: str) -> dict[str, str]:
+CORPORA = """
+import pytest
+
+@pytest.mark.corpus(chapter="chapter")
+@pytest.mark.parametrize(("chapter", "case"), [*((1, case) for case in range(49)), (2, 0), (3, 0)])
+def test_answer(chapter, case): pass
+@pytest.mark.corpus
+@pytest.mark.parametrize("case", range(11))
+def test_page(case): pass
+@pytest.mark.parametrize("case", range(10))
+def test_table(case): pass
+""" + "".join(f"@pytest.mark.corpus\ndef test_number_{number}(): pass\n" for number in range(6))
+
+
+def complaints(folder: Path, text: str, *words: str, sample: str = "") -> dict[str, str]:
     """Run this file with our settings. Return each test that ran, and why it failed."""
     (folder / "test_it.py").write_text(text)
     command = [sys.executable, "-m", "pytest", "-n0", "-c", ROOT / "pyproject.toml", "--rootdir=."]
-    done = subprocess.run(
+    done = subprocess.run(  # in /tmp, because the socket of a fork server needs a short path
         [*command, "--basetemp=temp", "--junitxml=report.xml", *words],
         cwd=folder,
-        env=os.environ | {"TMPDIR": "/tmp"},  # the socket of a fork server needs a short path
+        env=os.environ | {"TMPDIR": "/tmp", "KVLAB_SAMPLE": sample},
         capture_output=True,
         text=True,
     )
@@ -161,6 +177,19 @@ def test_first_part_does_not_collect_a_file_that_had_only_slow_tests(tmp_path: P
     first = complaints(tmp_path, "raise ImportError", ".", "--part=first")
     assert list(first) == ["test_other", "test_world[sim]", "test_smoke"]
     assert "test_new" in complaints(tmp_path, slow + "def test_new(): pass", ".", "--part=rest")
+
+
+def test_sample_has_a_fifth_of_each_corpus_and_each_chapter_and_can_be_repeated(tmp_path: Path) -> None:
+    one, other, everything = (complaints(tmp_path, CORPORA, ".", sample=seed) for seed in ("1", "2", ""))
+    assert len(everything) == 78
+    assert one != other
+    for ran in (one, other):
+        counts = Counter(re.match("test_([a-z]+)", name)[1] for name in ran)
+        assert 11 <= counts.pop("answer") <= 13
+        assert counts == {"page": 3, "table": 10, "number": 2}
+        assert {"test_answer[2-0]", "test_answer[3-0]"} <= ran.keys()
+    again = complaints(tmp_path, CORPORA, ".", "-k", "answer", sample="1")
+    assert list(again) == [name for name in one if "answer" in name]
 
 
 def test_endless_test_fails_at_its_line_and_the_next_one_runs(tmp_path: Path) -> None:

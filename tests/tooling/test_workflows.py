@@ -65,6 +65,14 @@ def test_no_later_run_cancels_a_sweep(sweep, later):
     assert concurrency_group(sweep, run_id=1) != concurrency_group(later, run_id=2)
 
 
+def test_each_week_runs_all_targets_of_ci_without_a_sample():
+    root = WORKFLOWS.parents[1]
+    (job,) = re.findall(r"(?s)\n  everything:\n    if: (.+?)\n.+?\.ci/run test-everything\n\n", TESTS)
+    assert evaluate(job, event_name="schedule")
+    (of_ci,) = re.findall(r"then targets=\((.+)\)", (root / ".ci" / "run").read_text(encoding="utf-8"))
+    assert f"for target in {of_ci}; do KVLAB_SAMPLE= " in (root / "Makefile").read_text(encoding="utf-8")
+
+
 def test_windows_runs_the_same_tests_as_wine():
     makefile = (WORKFLOWS.parents[1] / "Makefile").read_text(encoding="utf-8").replace("\\\n", "")
     (under_wine,) = re.findall(r"(?m)^BY_SYSTEM := (.+)", makefile)
