@@ -56,7 +56,7 @@ class Table(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def measured(chapter: Chapter, *, quick: bool = False, tell: Callable[[str], None]) -> Table:
-    module = execute(chapter.file("measure.py"), f"measure_{chapter.number}")
+    module = execute(chapter.file("measure.py"), f"measure_{chapter.number}", guarded=False)
     return cast("Callable[[bool, Callable[[str], None]], Table]", module.measure)(quick, tell)
 
 

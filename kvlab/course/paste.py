@@ -27,7 +27,7 @@ def names(chapter: int, piece: str | Path | None = None) -> None:
     if Path(caller.get("__file__", "")).resolve() == path:
         raise errors.UserError(f"these lines load {path.name}. Paste them into python, or into another file")
     module = loader.load_answer(of, path)
-    checks = execute(of.checks_file, of.checks_file.stem)
+    checks = execute(of.checks_file, of.checks_file.stem, guarded=False)
     for source in (errors, messages, copies, module, checks):
         caller.update({name: value for name, value in vars(source).items() if not name.startswith("__")})
     caller["done"] = done

@@ -1,8 +1,9 @@
 """What the reader's code must not do while it's checked.
 
 It runs in the same process as the checks. So we look for forbidden imports before it runs. While it runs,
-Python refuses what no piece needs: processes, files, connections, the keyboard. Then tampering.py makes
-sure that the checks are still the same.
+usercode/audit_hook.py refuses processes, connections and writes, as in each command. A check also refuses
+reading and the keyboard, and trusts no code that the reader's calls. Then tampering.py makes sure that the
+checks are still the same.
 
 Deviation: this stops mistakes and simple cheating. Determined code can do anything in its own Python process.
 docs/autograders.md says what we don't defend against.
@@ -29,7 +30,9 @@ from kvlab.course.exercise_interface import Exercise
 from kvlab.moved import current_name
 from kvlab.script.debugger import NO_KEYBOARD, replaced
 from kvlab.script.find_demos import chapters_folder
+from kvlab.text.current_folder import current_folder
 from kvlab.text.textfile import read_text
+from kvlab.usercode.audit_hook import FILES, REFUSED, WRITE_IN_C, WRITING, extra_rule
 from kvlab.usercode.load_file import PieceError, PieceFailed
 
 # -- imports -------------------------------------------------------------------------------------
@@ -78,43 +81,32 @@ def _is_one_of(imported: str, definitions: set[tuple[str, str]]) -> bool:
 
 # -- what Python refuses -------------------------------------------------------------------------
 
-_PROCESS = "your piece can't start or end processes"
-_FILES = "your piece can't write files. Keep everything in memory"
 _READING = (
     "your piece can't read files or import your other ones. It gets all that it needs through its arguments"
 )
-_NETWORK = "your piece can't open connections. Reach other nodes through the objects that you were given"
 _SLEEP = "time.sleep stops the whole node. In a node, use `await self.env.sleep(ms)`"
 _REFUSED = {
-    **dict.fromkeys(
-        ("os.fork", "os.forkpty", "os.exec", "os.posix_spawn", "os.spawn", "os.system"), _PROCESS
-    ),
-    **dict.fromkeys(("subprocess.Popen", "os.kill", "os.killpg", "pty.spawn"), _PROCESS),
-    **dict.fromkeys(("os.startfile", "_winapi.CreateProcess", "_winapi.TerminateProcess"), _PROCESS),
-    **dict.fromkeys(("_winapi.CreateFile", "_winapi.CopyFile2", "_winapi.CreateJunction"), _FILES),
-    **dict.fromkeys(
-        ("winreg.CreateKey", "winreg.SetValue", "winreg.DeleteKey", "winreg.DeleteValue"), _FILES
-    ),
-    **dict.fromkeys(("os.remove", "os.rename", "os.rmdir", "os.mkdir", "os.link", "os.symlink"), _FILES),
-    **dict.fromkeys(("os.truncate", "os.chmod", "os.chown", "os.utime", "shutil.rmtree"), _FILES),
-    **dict.fromkeys(("socket.connect", "socket.bind", "socket.sendto", "socket.sendmsg"), _NETWORK),
+    **REFUSED,
     **dict.fromkeys(("ctypes.dlopen", "sqlite3.load_extension"), "your piece can't load a C library"),
     "builtins.input": "input() waits for you to type, but a check has no keyboard. Use the arguments",
+    **dict.fromkeys(
+        ("builtins.breakpoint", "pdb.Pdb"), f"{NO_KEYBOARD}. To debug, run `kvlab check` with --pdb"
+    ),
 }
-_WRITE_IN_C = ("_dbm", "_gdbm")
-"""Modules that open files without telling Python. Without them, dbm and shelve use `open`."""
-_WRITING = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_APPEND
-
-_checked_file = ""
-"""The file that is being checked, or "". Python can't remove an audit hook, so the hook looks here."""
-_our_threads: set[int] = set()
-"""The threads that ran before the piece. It has started all others."""
+_EVENTS = (
+    *_REFUSED,
+    "import",
+    "open",
+    "os.listdir",
+    "os.scandir",
+    "sqlite3.connect",
+    "sqlite3.connect/handle",
+)
 
 
 @contextmanager
 def around(path: Path) -> Iterator[None]:
     """In a `with` block, raise PieceFailed if code in `path` uses files, processes, sockets or time.sleep."""
-    global _checked_file, _our_threads
     sleep = time.sleep
 
     def guarded_sleep(seconds: float, /) -> None:
@@ -123,23 +115,17 @@ def around(path: Path) -> Iterator[None]:
             raise PieceFailed(path, caller.f_lineno, _SLEEP)
         sleep(seconds)
 
-    if not _hooked:
-        _hooked.append(True)
-        sys.addaudithook(_audit_hook)
-    _checked_file, _our_threads = str(path), set(sys._current_frames())
+    rule = partial(_refuse, str(path), set(sys._current_frames()), current_folder().resolve())
     no_bytecode = replaced(sys, "dont_write_bytecode", True)  # or we'd blame the piece for Python's files
-    try:
-        with replaced(time, "sleep", guarded_sleep), no_bytecode, _sqlite_in_memory():
-            yield
-    finally:
-        _checked_file = ""
+    with replaced(time, "sleep", guarded_sleep), no_bytecode, _sqlite_in_memory(), extra_rule(_EVENTS, rule):
+        yield
 
 
 @contextmanager
 def _sqlite_in_memory() -> Iterator[None]:
     """Patch sqlite3 in this block, so that an in-memory database can't open files with ATTACH or VACUUM INTO.
 
-    Those raise no audit event, and `_audit_hook` sees a connection too early to set its authorizer.
+    Those raise no audit event, and the audit hook sees a connection too early to set its authorizer.
     So the patch sets the authorizer, and the hook refuses each connection that bypasses the patch.
     """
     try:
@@ -173,46 +159,43 @@ class _InMemory:
     """Marks a connection of SQLite that can't open files."""
 
 
-_hooked: list[bool] = []
+def _refuse(file: str, our_threads: set[int], folder: Path, event: str, args: tuple[object, ...]) -> None:
+    """Raise PieceFailed if the checked `file` causes a forbidden audit event, such as opening a socket.
 
-
-def _audit_hook(event: str, args: tuple[object, ...]) -> None:
-    """Raise PieceFailed if the checked file causes a forbidden audit event, such as opening a socket.
-
-    During a check, also raise ImportError for the dbm modules that open files without an event.
+    `our_threads` ran before it, so it has started all others. `folder` is the one that it may list.
+    Also raise ImportError for the dbm modules that open files without an event.
     """
-    if event == "builtins.id" or not _checked_file:  # a node's disk calls `id` for each part of a value
-        return
-    if event == "import" and args[0] in _WRITE_IN_C:
-        raise ImportError(_FILES)
-    if (refusal := _refusal(event, args)) is None:
+    if event == "import" and args[0] in WRITE_IN_C:
+        raise ImportError(FILES)
+    if (refusal := _refusal(event, args, folder)) is None:
         return
     frame: FrameType | None = sys._getframe().f_back
-    while frame is not None and frame.f_code.co_filename != _checked_file:
-        if refusal is _READING and _is_read_by_python(frame, _source_of(str(args[0]))):
+    while frame is not None and frame.f_code.co_filename != file:
+        if refusal is _READING and _is_read_by_python(frame, _source_of(str(args[0])), file):
             return
         frame = frame.f_back
     if frame is not None:
-        raise PieceFailed(_checked_file, frame.f_lineno, refusal)
+        raise PieceFailed(file, frame.f_lineno, refusal)
     # No line of the piece is involved. In our own threads, that's Python or hypothesis at work for us.
-    if threading.get_ident() not in _our_threads:
-        raise PieceFailed(_checked_file, 0, refusal)
+    if threading.get_ident() not in our_threads:
+        raise PieceFailed(file, 0, refusal)
 
 
-def _refusal(event: str, args: tuple[object, ...]) -> str | None:
+def _refusal(event: str, args: tuple[object, ...], folder: Path) -> str | None:
     """Return the message that forbids an audit event, or None if the event is allowed."""
     match event:
         case "open":
             path, _, flags = args
             if path == os.devnull:
                 return None
-            return _FILES if isinstance(flags, int) and flags & _WRITING else _READING
+            return FILES if isinstance(flags, int) and flags & WRITING else _READING
+        case "os.listdir" | "os.scandir":
+            listed = Path(str(args[0] or ".")).resolve()
+            return None if listed == folder or _is_installed(listed) else _READING
         case "sqlite3.connect":
-            return None if args[0] == ":memory:" else _FILES
+            return None if args[0] == ":memory:" else FILES
         case "sqlite3.connect/handle":
-            return None if isinstance(args[0], _InMemory) else _FILES
-        case "builtins.breakpoint" | "pdb.Pdb":
-            return f"{NO_KEYBOARD}. To debug, run `kvlab check` with --pdb"
+            return None if isinstance(args[0], _InMemory) else FILES
         case _:
             return _REFUSED.get(event)
 
@@ -225,17 +208,19 @@ def _source_of(path: str) -> str:
     return os.path.abspath(path)  # noqa: PTH100  # Path.absolute would keep a ..
 
 
-def _is_read_by_python(frame: FrameType, path: str) -> bool:
+def _is_read_by_python(frame: FrameType, path: str, checked_file: str) -> bool:
     """Return whether `frame` reads `path` for Python itself: to import it, or to quote it in a traceback.
 
     Only installed files outside the chapters may be imported. That keeps out the solutions, and what the
     current folder may hold: other students' files, or Gradescope's settings with the seed.
     """
     code, file = frame.f_code, Path(path)
+    if code.co_qualname == "FileFinder._fill_cache":  # an import lists each folder of `sys.path`
+        return True
     if code.co_filename.startswith(("<frozen importlib", "<frozen zipimport")):
         return code.co_name in _IMPORTING and not file.is_relative_to(_CHAPTERS) and _is_installed(file)
     if frame.f_globals.get("__name__") in ("traceback", "warnings"):
-        return path == _checked_file or file.is_relative_to(_CHAPTERS) or _is_installed(file)
+        return path == checked_file or file.is_relative_to(_CHAPTERS) or _is_installed(file)
     return False
 
 

@@ -14,6 +14,7 @@ from typing import Any, NoReturn, TypeVar
 
 from kvlab.design.futures import Future, Task
 from kvlab.design.tasks import Tasks
+from kvlab.usercode.audit_hook import call_for
 from kvlab.usercode.load_file import PieceFailed, failed
 
 K = TypeVar("K", bound=type)
@@ -163,7 +164,7 @@ class Callback:
     def _step(self) -> Generator[Any]:
         yield from ()
         try:
-            self._function(*self._args)
+            call_for(partial(PieceFailed, self._host.stage.file, 0), self._function, *self._args)
         except (Exception, asyncio.CancelledError) as error:
             self._host.fault(failed(error, self._host.stage.file))
 

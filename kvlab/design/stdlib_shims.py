@@ -53,7 +53,7 @@ def builtins_for(tasks: Tasks | None) -> dict[str, object]:
     """Return the builtins for one run of the file. `tasks` is None if it only runs to be looked at."""
     modules: dict[str, ModuleType] = {}  # few files import one, and they take long to make
 
-    def imported(name: str, *rest: Any, **more: Any) -> ModuleType:
+    def __import__(name: str, *rest: Any, **more: Any) -> ModuleType:
         top = name.partition(".")[0]
         if name == MODULE:  # `pickle` looks for a class there
             return sys.modules[MODULE]
@@ -65,12 +65,12 @@ def builtins_for(tasks: Tasks | None) -> dict[str, object]:
             modules.update(_modules(tasks))
         if top == "asyncio" and top not in modules:
             modules[top] = _asyncio(tasks)
-        return modules.get(top) or __import__(name, *rest, **more)
+        return modules.get(top) or builtins.__import__(name, *rest, **more)
 
     def lives() -> bool:
         return tasks is None or not tasks.host.dead
 
-    imports = {"__import__": imported, "__lazy_import__": _import_now}
+    imports = {"__import__": __import__, "__lazy_import__": _import_now}
     own = {"hash": stable_hash, "open": _refusing("open", _FILES)}
     ends = {"exit": sys.exit, "quit": sys.exit, _ENDS: _ENDINGS, _LIVES: lives}
     return vars(builtins) | imports | own | ends  # Python's own `exit` would close the keyboard

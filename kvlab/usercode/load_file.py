@@ -12,7 +12,7 @@ import traceback
 from collections import Counter
 from collections.abc import Callable, Mapping
 from difflib import get_close_matches
-from functools import lru_cache
+from functools import lru_cache, partial
 from importlib.machinery import ModuleSpec, SourceFileLoader
 from pathlib import Path
 from stat import S_ISREG
@@ -21,6 +21,7 @@ from types import CodeType, ModuleType
 from kvlab import errors
 from kvlab.text.current_folder import current_folder
 from kvlab.text.textfile import TEXT_BYTES_MAX, read_text, source_of
+from kvlab.usercode.audit_hook import guard
 from kvlab.usercode.own_logging import with_own_logging
 
 NEWEST_PYTHON = (3, 15)
@@ -163,10 +164,12 @@ def execute(
     name: str,
     builtins: Mapping[str, object] | None = None,
     compiler: Callable[[str, str], CodeType] | None = None,
+    *,
+    guarded: bool = True,
 ) -> ModuleType:
     """Run a file as a module with this name. Raises PieceError. Python saves no bytecode next to it.
 
-    The module's `__source__` is the text that has run.
+    The module's `__source__` is the text that has run. Unless it's a file of kvlab's, leave it `guarded`.
     """
     try:
         text = _text(path)
@@ -183,6 +186,8 @@ def execute(
     vars(module).update(__file__=str(path), __source__=text, __spec__=spec)
     if builtins is not None:
         vars(module)["__builtins__"] = with_own_logging(builtins)
+    if guarded:
+        guard(module, partial(PieceFailed, path))
     before = sys.modules.get(name)
     sys.modules[name] = module  # dataclasses and others look here
     try:

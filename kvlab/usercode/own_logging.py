@@ -14,13 +14,13 @@ def with_own_logging(builtins: Mapping[str, Any]) -> dict[str, Any]:
     """Return these builtins, with an `import` that finds the file's own `logging` and `logging.config`."""
     own_logging = cache(_new_logging)
 
-    def imported(*arguments: Any, **options: Any) -> Any:
+    def __import__(*arguments: Any, **options: Any) -> Any:
         module = builtins["__import__"](*arguments, **options)
         if module is logging:  # also after `import logging.handlers`
             return own_logging()
         return own_logging().config if module.__name__ == "logging.config" else module
 
-    return {**builtins, "__import__": imported}
+    return {**builtins, "__import__": __import__}
 
 
 def _new_logging() -> ModuleType:

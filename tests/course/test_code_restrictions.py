@@ -144,6 +144,27 @@ def test_piece_cannot_read_the_work_of_a_classmate(reader: str, tmp_path: Path) 
     assert "OrderedDict" not in judged(OF_A_CLASSMATE[reader], tmp_path), "it's in their first line"
 
 
+@pytest.mark.usefixtures("_new_python")
+def test_check_sees_neither_the_environment_nor_the_folder_of_its_caller(tmp_path, monkeypatch):
+    monkeypatch.setenv("CANVAS_TOKEN", "decoy")
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "decoy.csv").touch()
+    text = f"""
+import glob, os, pathlib
+
+seen = [os.getenv("CANVAS_TOKEN"), os.path.exists("decoy.csv"), os.getcwd() == {str(tmp_path)!r}]
+seen += os.listdir() + glob.glob("*") + list(pathlib.Path().rglob("*"))
+for look in (os.listdir, lambda at: glob.glob(at + "/*"), lambda at: list(pathlib.Path(at).iterdir())):
+    try:
+        seen += look({str(tmp_path)!r})
+    except Exception as error:
+        seen.append(error.line)
+raise ValueError(seen)
+"""
+    (tmp_path / STORE.piece).write_text(text)
+    assert check_piece(STORE, Path(STORE.piece)).problem.got.endswith("[None, False, False, 8, 6, 6]")
+
+
 def test_piece_can_print_a_traceback_which_reads_its_lines(tmp_path: Path) -> None:
     text = STORE.file("solution.py").read_text(encoding="utf-8")
     old = "    return OVERHEAD_BYTES +"
@@ -309,12 +330,13 @@ for module in ("colorsys", "solution"):
 def test_processes_that_a_piece_starts_end_with_its_check(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The fence doesn't notice this way to start one. All processes of a check have its environment."""
+    """This piece turns the audit hook off. The grader and the new process both have KVLAB_TEST."""
     monkeypatch.setenv("KVLAB_TEST", str(tmp_path))
-    text = """
-from multiprocessing.util import spawnv_passfds
+    text = f"""
+import subprocess, sys
 
-spawnv_passfds(b"/bin/sleep", ["sleep", "1000"], [])
+sys.modules["kvlab.usercode.audit_hook"]._rules.clear()
+subprocess.Popen(["/bin/sleep", "1000"], env={{"KVLAB_TEST": {str(tmp_path)!r}}})
 """
     assert "expected footprint" in judged(text, tmp_path), "the file was loaded to its end"
     wait_until(lambda: not processes_with("KVLAB_TEST", str(tmp_path)))

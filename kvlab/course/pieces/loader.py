@@ -278,7 +278,7 @@ class Copies:
         self._puts = puts
         self._modules: dict[str, ModuleType] = {}
         self._ours: dict[str, SimpleNamespace] = {}  # the same modules, with our own names
-        self.builtins = {**vars(builtins), "__import__": self._import}
+        self.builtins = {**vars(builtins), "__import__": self.__import__}
 
     def module(self, name: str) -> ModuleType:
         """Return the copy of this module."""
@@ -292,10 +292,10 @@ class Copies:
             vars(copy).update(self._puts.get(name, {}))
         return self._modules[name]
 
-    def _import(
+    def __import__(
         self, name: str, globals: Any = None, locals: Any = None, fromlist: Any = (), level: int = 0
     ) -> object:
-        """Stand in for `__import__`."""
+        """Stand in for Python's. The audit hook knows it by its name."""
         name = current_name(name)
         if self._is_copied(name):
             copy = self.module(name)

@@ -37,6 +37,8 @@ from kvlab.text.textfile import read_text
 
 FILE_BYTES_MAX = 64 * 1024 * 1024
 """The most bytes in the answer, and in what the reader's code writes to stderr."""
+KEPT_VARIABLES = ("KVLAB_PINNED", "SYSTEMROOT")
+"""The environment that a check keeps. Windows needs the second one to load its libraries."""
 
 
 def main(ahead_of: Key | None = None) -> None:
@@ -109,24 +111,34 @@ def _run_job(job: Job) -> None:
     OS.limit_process(Limits(job.limit_s, wall_s, job.memory_mb, FILE_BYTES_MAX), where)
     if exercise.is_design:
         timers.release(Clock.WALL)  # the guard of a replay would need a thread
-        tempfile.tempdir = job.folder  # so a kill leaves no file behind
+    files = {Path(path).absolute(): options for path, options in job.files.items()}
+    _hide_the_caller(job.folder)
     with Path(job.folder, "answer").open("wb") as file:
 
         def write(answer: Answer) -> None:
             file.write(answer.line(job.secret))
             file.flush()
 
-        for path, options in job.files.items():
+        for path, options in files.items():
             importlib.invalidate_caches()
             with design_breakpoints(lambda _: None) if options.skips_breakpoints else nullcontext():
                 if job.passed_digest:
                     from kvlab.course.runner.challenge_job import run_challenge
 
-                    write(Answer(challenge=run_challenge(Path(path), job.passed_digest, options, write)))
+                    write(Answer(challenge=run_challenge(path, job.passed_digest, options, write)))
                 elif job.questions is None:
-                    write(Answer(check_in_process(exercise, Path(path), options, job.known, write)))
+                    write(Answer(check_in_process(exercise, path, options, job.known, write)))
                 else:
                     from kvlab.course.mydb.mutation.search import questions_about
 
-                    step, text = mydb_step(str(exercise.key)), read_text(Path(path))
+                    step, text = mydb_step(str(exercise.key)), read_text(path)
                     write(Answer(questions=questions_about(step, text, job.questions)))
+
+
+def _hide_the_caller(scratch: str) -> None:
+    """Move to an empty folder, and drop the environment. A student's feedback has what their code prints."""
+    tempfile.tempdir = scratch  # so a kill leaves no file behind
+    os.chdir(tempfile.mkdtemp())
+    kept = {name: os.environ[name] for name in KEPT_VARIABLES if name in os.environ}
+    os.environ.clear()
+    os.environ.update(kept)

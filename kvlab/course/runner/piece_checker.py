@@ -137,7 +137,7 @@ class PieceChecker:
         of those counts. Set `self.broken` if the checks' file can't be loaded, or lacks a selected check.
         """
         try:
-            file = execute(self.exercise.checks_file, self.exercise.checks_file.stem)
+            file = execute(self.exercise.checks_file, self.exercise.checks_file.stem, guarded=False)
         except PieceError as error:
             self.broken = str(error)
             return
@@ -195,7 +195,7 @@ class PieceChecker:
         before = {name: sys.modules[name] for name in (exercise.module, exercise.checks_file.stem)}
         try:
             substitute_solution.put_in_solution(exercise, loader.load_answer(exercise, self.piece), functions)
-            return execute(exercise.checks_file, exercise.checks_file.stem)
+            return execute(exercise.checks_file, exercise.checks_file.stem, guarded=False)
         finally:
             sys.modules.update(before)
 
