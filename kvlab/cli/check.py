@@ -12,7 +12,7 @@ from pathlib import Path
 import click
 from msgspec.structs import replace
 
-from kvlab.cli.options import FILE, current_path
+from kvlab.cli.options import FILE, current_path, keep_old
 from kvlab.cli.progress.find_workspace import your_workspace
 from kvlab.cli.progress.next_step import after_pass
 from kvlab.cli.progress.start_mydb import opened
@@ -25,6 +25,7 @@ from kvlab.course.mydb.milestone_text import pitfall_sentence, shows_task, skipp
 from kvlab.course.mydb.registry import LOAD
 from kvlab.course.pieces.piece import Piece
 from kvlab.course.progress import checkpoints, current_exercise
+from kvlab.course.progress.git_merge_rules import add_lines
 from kvlab.course.released_files import checks_named
 from kvlab.course.runner.child_process import check_piece
 from kvlab.course.runner.job import Caching, CheckOptions
@@ -165,7 +166,7 @@ def check_command(
     for file, formatted in ((junit, verdict_json.junit), (gradescope, verdict_json.gradescope)):
         if file is not None:
             with _saving(unsaved):
-                file.write_text(formatted([verdict]), encoding="utf-8")
+                _write_report(file, formatted([verdict]))
     if challenge and verdict.passed:
         for why in unsaved:
             say(f"kvlab check: {why}", err=True)
@@ -284,6 +285,13 @@ def _command(of: Exercise, chapter: str | None, piece: Path | None) -> str:
     return shell.join(["kvlab", "check", name, *(["--piece", str(piece)] if piece else [])])
 
 
+def _write_report(file: Path, text: str) -> None:
+    """Replace an earlier report. Keep any other file, such as the one in `--junit mydb_3.py`."""
+    if file.is_file() and not re.search(rb'<testsuites\b|"stdout_visibility"', file.read_bytes()):
+        keep_old(file)
+    file.write_text(text, encoding="utf-8")
+
+
 def _offer_failure(
     mine: workspace.Workspace | None, of: Exercise, verdict: Verdict, quiet: bool, whole: bool
 ) -> None:
@@ -302,6 +310,8 @@ def saved_failure(of: Exercise, verdict: Verdict, folder: Path) -> str:
     if first is None or first.failure is None or not (text := first.failure.scenario):
         return ""
     (folder := folder / "failures").mkdir(exist_ok=True)
+    if verdict.seed != 1:  # the run names it, and it may be that of a class
+        add_lines(folder / ".gitignore", [b"*"])
     if of.is_design:
         begin, text, mine = of.module, _with_relative_stage(folder, text, Path(verdict.piece)), ""
     else:

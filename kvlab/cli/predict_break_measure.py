@@ -10,7 +10,7 @@ from pathlib import Path
 
 import click
 
-from kvlab.cli.options import FILE, current_path
+from kvlab.cli.options import FILE, current_path, keep_old
 from kvlab.cli.progress.find_workspace import reader_in, your_workspace
 from kvlab.cli.progress.next_step import way_after
 from kvlab.cli.terminal.output import no_piece, say, show_lines, styled
@@ -115,7 +115,10 @@ def predict_command(
     if mine is None:
         click.echo(f"\n{score}")
     else:
-        answered.write_text(with_answers(file.read_text(encoding="utf-8"), scenario, found), encoding="utf-8")
+        given_text = file.read_text(encoding="utf-8")
+        answered_text = with_answers(given_text, scenario, found)
+        keep_old(answered, given_text, answered_text)
+        answered.write_text(answered_text, encoding="utf-8")
         run = f"kvlab run {shell.quote(short_path(answered))} --world sim"
         click.echo("\n" + with_command(f"{score} To see it again:", run))
         show_lines(way_after(mine, of.key, "predict"))
@@ -322,9 +325,11 @@ def measure_command(chapter: str, csv_file: Path | None, quick: bool) -> None:
     if mine is not None:
         mine.note(of.key, "measure")
     if csv_file is not None:
+        keep_old(csv_file, as_csv(table))
         csv_file.write_text(as_csv(table), encoding="utf-8")
         say(f"\nThe numbers are in {short_path(csv_file)}.")
         if table.second is not None:
             second_file = csv_file.with_name(f"{csv_file.stem}_beside{csv_file.suffix}")
+            keep_old(second_file, as_csv(table.second))
             second_file.write_text(as_csv(table.second), encoding="utf-8")
             say(f"The second table is in {short_path(second_file)}.")

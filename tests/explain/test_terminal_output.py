@@ -86,6 +86,18 @@ def test_failure_that_cannot_be_saved_is_shown_without_a_command(design, tmp_pat
     assert sorted(path.name for path in tmp_path.iterdir()) == [earlier.name, "mine.py"]
 
 
+@pytest.mark.processes
+def test_failure_replaces_no_other_scenario(design, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    design(COPIES)
+    Path("fuzz-mine-1.scenario").write_text("earlier", encoding="utf-8")
+    for _ in range(2):
+        assert CliRunner().invoke(main, ["fuzz", "mine.py", "--seeds", "1"]).exit_code == 1
+    assert [path.read_text(encoding="utf-8") for path in tmp_path.glob("fuzz-mine-1.*.scenario")] == [
+        "earlier"
+    ]
+
+
 def test_search_goes_on_with_one_core_if_no_worker_can_start(monkeypatch):
     def no_room(*_):
         raise OSError(errno.ENOSPC, "No space left on device")
