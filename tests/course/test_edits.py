@@ -181,6 +181,17 @@ def test_old_passes_and_copies_outlast_a_formatter_after_the_first_note(tmp_path
     assert f"{EDITS} merge=union" in (mine.folder / ".gitattributes").read_text()
 
 
+@pytest.mark.parametrize("key", [1, "huge.toml"])
+def test_old_pass_outlives_a_formatter_after_an_update(mine, key):
+    assert CliRunner().invoke(main, "new huge.toml --from too-big").exit_code == 0
+    mine.reset(of := find_exercise(key))
+    check(mine, of, passes=True)
+    Path("kvlab.txt").write_text(re.sub(r" code=\w+", "", Path("kvlab.txt").read_text()))
+    mine.update()
+    mine.piece(of).write_text(COMMENT + mine.piece(of).read_text())
+    assert (of.key, "build") in mine.done()
+
+
 def test_old_pass_of_other_code_stays_outdated(mine):
     check(mine, chapter(1), passes=True)
     Path("kvlab.txt").write_text(re.sub(r" code=\w+", "", Path("kvlab.txt").read_text()))
