@@ -49,5 +49,5 @@ def _against_release(release: Path) -> Iterator[Figure]:
             (folder := release / "class" / student).mkdir(parents=True, exist_ok=True)
             text = solution_text(chapter, done)
             (folder / mydb(chapter).piece).write_text(text, encoding="utf-8")
-    one_round = partial(command_s, release, "grade", release / "class", "--jobs", "1")
+    one_round = partial(command_s, release, "grade", release / "class", "--jobs", "1", "--seed", "1")
     yield from no_slower("CPU of grading mydb-5 to mydb-9", one_round)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import random
 from pathlib import Path
 
 import click
@@ -13,13 +12,17 @@ from kvlab.course.catalog import find_exercise, our_keys
 from kvlab.course.mydb.registry import MYDB
 from kvlab.course.pieces import loader
 from kvlab.errors import UserError
-from kvlab.grade.exams.generate import write_exam
+from kvlab.grade.exams.generate import KEY, PAPER, write_exam
+from kvlab.grade.seed import secret_seed
+from kvlab.text.backups import backup_note
 
 
 @click.command("exam")
 @click.argument("names", metavar="CHAPTER...", nargs=-1, required=True)
 @click.option(
-    "--seed", type=click.IntRange(min=1), help="Seed the numbers in the questions.  [default: random]"
+    "--seed",
+    type=click.IntRange(min=1),
+    help="Write the exam of this seed again. Its key names the seed.  [default: a new secret one]",
 )
 @click.option(
     "--group",
@@ -28,7 +31,7 @@ from kvlab.grade.exams.generate import write_exam
 )
 @click.option(
     "--out", type=FOLDER, default=Path("exam"), show_default=True,
-    help="Write the pages to this folder.",
+    help="Write the pages to this folder. An earlier exam stays there, as exam.1.html and key.1.html.",
 )  # fmt: skip
 def exam_command(names: tuple[str, ...], seed: int | None, group: str, out: Path) -> None:
     """Generate an exam and its answer key, with five to seven questions for each CHAPTER.
@@ -41,9 +44,10 @@ def exam_command(names: tuple[str, ...], seed: int | None, group: str, out: Path
     """
     numbers = [number for name in names for number in _chapter_numbers(name)]
     chapters = [loader.chapter(number) for number in dict.fromkeys(numbers)]
-    seed = seed or random.randrange(1000, 10_000)
-    exam, key = write_exam(out, chapters, seed, group)
-    say(f"{exam} is for your students, and {key} for you. You get both again with --seed {seed}.")
+    seed = seed or secret_seed()
+    backups = write_exam(out, chapters, seed, group)
+    say(f"{out / PAPER} is for your students, and {out / KEY} for you.")
+    say(f"You get both again with --seed {seed}. {backup_note(backups)}".rstrip())
 
 
 def _chapter_numbers(typed: str) -> list[int]:

@@ -36,18 +36,21 @@ from kvlab.grade.batch import Graded, Limits, grade_all
 from kvlab.grade.class_statistics import first_wrong, understood
 from kvlab.grade.load_class import LoadedClass, chosen, gather
 from kvlab.grade.output import gradebook, similarity_report, table, wins_table
-from kvlab.grade.output.class_page import write_class_page
+from kvlab.grade.output.class_page import class_page
 from kvlab.grade.output.feedback import KINDS, file_names, pack, write_feedback
 from kvlab.grade.output.question_pages import write_question_pages
 from kvlab.grade.plagiarism.matches import Comparison, compare
 from kvlab.grade.question_sheets import sheets_of, with_questions
 from kvlab.grade.results_writer import Results
 from kvlab.grade.saved_games import Win, replay_all, wins_in
+from kvlab.grade.seed import FILE as SEED_FILE
+from kvlab.grade.seed import HOME_SEED, save_seed, secret_seed, seed_of
 from kvlab.grade.spreadsheet import Rows, as_table, read_rows
 from kvlab.grade.submissions import Submission
 from kvlab.grade.tracks import ALL_OF_MYDB
 from kvlab.grade.uploads.archives import VERDICTS
 from kvlab.system.signals import let_ctrl_c_kill
+from kvlab.text.backups import back_up, backup_note
 from kvlab.text.paths import held_file
 from kvlab.world.print_capture import Prints
 
@@ -63,9 +66,8 @@ from kvlab.world.print_capture import Prints
 @click.option(
     "--seed",
     type=click.IntRange(min=1),
-    default=1,
-    show_default=True,
-    help="Seed the random test cases. Keep the seed secret from students.",
+    help="Seed the random test cases. kvlab keeps the seed with the results.  [default: the seed of the "
+    "results that are already there, or else a new secret one]",
 )
 @click.option(
     "--out",
@@ -116,7 +118,7 @@ from kvlab.world.print_capture import Prints
 def grade_command(
     files: tuple[Path, ...],
     typed: tuple[str, ...],
-    seed: int,
+    seed: int | None,
     out: Path | None,
     columns: tuple[str, ...],
     no_cap: bool,
@@ -167,11 +169,12 @@ def grade_command(
         if gathered.listed is not None:
             say(f"{gathered.listed.understood}\n", err=as_json)
         wins = [win for one in gathered.submissions for win in wins_in(one, named)]
-        limits = Limits(seed, limit_s, memory_mb)
+        limits = Limits(seed or seed_of(out) or secret_seed(), limit_s, memory_mb)
         tell = (
             partial(print_json, gathered, wins) if as_json else start_table(gathered, are_named=bool(numbers))
         )
         with results:
+            about_the_seed = _keep_seed(out, limits.seed)
             _replay(wins, results, limits, jobs)
             done, texts = _grade(
                 gathered, results, limits, jobs, tell, has_cap=not no_cap, challenge=challenge
@@ -179,11 +182,12 @@ def grade_command(
             similar = [compare([one.submission for one in done], of) for of in gathered.chapters]
             fallen = _fallen(before, done, numbers, out / "table.csv")
             gathered.answers.ask(gathered.questions | gathered.team_questions)
-            written = _write_tables(results, gathered, done, similar)
+            written = _keep_other_exercises(before, gathered.chapters, out / "table.csv")
+            written += _write_tables(results, gathered, done, similar)
             imports, unsure = gradebook.write_grades(results, gathered, done, heads, are_named=bool(numbers))
+            found = [understood(chapter, done) for chapter in gathered.chapters]
+            results.write("class.html", class_page(found).encode())
             written = [*_tidy(results), *written, *imports, *pack(out, texts)]
-        found = [understood(chapter, done) for chapter in gathered.chapters]
-        write_class_page(out / "class.html", found)
         about_sheets = _write_sheets(done, asked, out, limits, jobs, only_the_last=not named) if asked else []
     except KvlabError as error:
         say(f"kvlab grade: {error}", err=True)
@@ -200,6 +204,8 @@ def grade_command(
         print_summary(gathered, done, similar, wins, found, out, are_named=bool(numbers))
         for line in written:
             say(f"\n{line}")
+    if not (as_json and seed):
+        say(f"\n{about_the_seed}", err=as_json)
     print_section("Questions about their own files:", about_sheets, err=as_json)
     print_section("These grades are lower than in the last run:", fallen, err=as_json)
     sys.exit(1 if print_open_questions(gathered, done, unsure, as_json=as_json) else 0)
@@ -216,7 +222,7 @@ def _autograder(
     service: str,
     files: Sequence[Path],
     named: Sequence[Exercise],
-    seed: int,
+    seed: int | None,
     out: Path,
     *,
     has_cap: bool,
@@ -227,6 +233,14 @@ def _autograder(
     if not named:
         raise UserError("which chapter is the assignment about? Add `--chapter mydb-1`, for example")
     say(write_autograder(service, named, seed, out, has_cap=has_cap, challenge=challenge))
+
+
+def _keep_seed(out: Path, seed: int) -> str:
+    """Save the seed with the results, and return what to say about it."""
+    said = f"Graded with seed {seed}. The next run into {out} takes it from {SEED_FILE}."
+    if seed == HOME_SEED:
+        said += " Students have its inputs at home. For secret ones, grade into a new folder without --seed."
+    return f"{said} {backup_note(save_seed(out, seed))}".rstrip()
 
 
 def _protect(files: Sequence[Path], out: Path) -> None:
@@ -248,6 +262,15 @@ def _fallen(before: Rows, done: Sequence[Graded], numbers: Sequence[Key], last: 
     if fallen := list(table.fallen(before, done, numbers or [*chapters(), *MYDB])):
         fallen.append(f"The last table is now {last.rename(free_name(last, '.csv'))}.")
     return fallen
+
+
+def _keep_other_exercises(before: Rows, graded: Sequence[Exercise], last: Path) -> list[str]:
+    """Keep the last table if it has points for an exercise that the new one lacks. Say where it is."""
+    others = table.exercises_in(before) - {one.label for one in graded}
+    if not others or not last.exists():
+        return []
+    (backup,) = back_up([last])
+    return [f"The last table has the points for {listed(sorted(others))}, so it's still there, as {backup}."]
 
 
 def _replay(wins: Sequence[Win], results: Results, limits: Limits, jobs: int | None) -> None:

@@ -24,9 +24,10 @@ from kvlab.grade.batch import Graded, in_points
 from kvlab.grade.class_statistics import Understood
 from kvlab.grade.load_class import LoadedClass
 from kvlab.grade.output import similarity_report, wins_table
-from kvlab.grade.output.class_page import asks_from_the_exam
+from kvlab.grade.output.table import late_chapters
 from kvlab.grade.plagiarism.matches import Comparison
 from kvlab.grade.saved_games import Win
+from kvlab.grade.submissions import LATE
 from kvlab.grade.tracks import OTHER_WAY, required
 from kvlab.text.wrapping import wrapped
 
@@ -68,7 +69,8 @@ def print_json(gathered: LoadedClass, wins: Sequence[Win], one: Graded) -> None:
     mine = one.submission
     said = {"student": mine.name, "ids": mine.student.ids, "chapters": scores, "total": one.total or 0}
     theirs = [wins_table.as_fields(win) for win in wins if win.submission.name == mine.name]
-    click.echo(json.dumps({**said, "notes": mine.notes, "unrecognized": one.faults, "wins": theirs}))
+    about = {"notes": mine.notes, "late": mine.late, "unrecognized": one.faults, "wins": theirs}
+    click.echo(json.dumps(said | about))
 
 
 def start_table(gathered: LoadedClass, *, are_named: bool) -> Callable[[Graded], None]:
@@ -143,8 +145,8 @@ def _print_findings(
     ]
     players = {win.submission.name for win in wins}
     missing = [name for name in missing if name not in players]
-    late = [one.name for one in mine if "late" in one.notes]
-    notes = [f"{one.name}: {note}" for one in mine for note in one.notes if note != "late"]
+    late = [one.name + late_chapters(one, gathered.chapters) for one in mine if LATE in one.notes]
+    notes = [f"{one.name}: {note}" for one in mine for note in one.notes if note != LATE]
     problems = [f"{'; '.join(names)}, {why}" for why, names in stuck.items()]
     print_section("These files can't run, so they have no points:", problems)
     copies = [line for one in similar for line in similarity_report.summary(one)]
@@ -177,8 +179,6 @@ def _print_common_mistakes(found: Sequence[Understood], page: Path) -> None:
     print_section("What was difficult:", lines)
     has = "the designs side by side" if designs else "the commonest failures, for your next lecture"
     say(("" if lines else "\n") + f"{page} has {has}. It has no names, so you can project it.")
-    if any(map(asks_from_the_exam, found)):
-        say("It answers a question that `kvlab exam` also asks, maybe word for word.")
 
 
 def print_open_questions(

@@ -13,16 +13,23 @@ from importlib import metadata
 from pathlib import Path
 
 import msgspec
+from msgspec.structs import replace
 
 from kvlab import __version__
 from kvlab.course.exercise_interface import Exercise
+from kvlab.course.workspace import free_name
 from kvlab.design.examples import example
 from kvlab.errors import UserError
 from kvlab.grade.one_submission import Settings
+from kvlab.grade.private_folder import make_private
+from kvlab.grade.seed import HOME_SEED, secret_seed
+from kvlab.grade.stray_files import is_packed, require_no_stray_files
 from kvlab.grade.tracks import one_for_each_chapter
 from kvlab.script.find_demos import chapters_folder
+from kvlab.text.backups import back_up, backup_note, has_text
 from kvlab.usercode.load_file import NEWEST_PYTHON
 
+_ZIP, _SETTINGS = "autograder.zip", "settings.json"
 _PYTHON = "{}.{}".format(*NEWEST_PYTHON)
 
 # Gradescope unpacks the zip to /autograder/source and runs setup.sh once. For each submission, it runs a copy
@@ -63,8 +70,8 @@ jobs:
     if: ${{{{ !github.event.repository.is_template }}}}
     runs-on: ubuntu-latest
     steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-python@v6
+      - uses: actions/checkout@v7
+      - uses: actions/setup-python@v7
         with:
           python-version: "{python}"
       - name: Install kvlab
@@ -77,17 +84,17 @@ jobs:
 def write_autograder(
     service: str,
     chapters: Sequence[Exercise],
-    seed: int,
+    seed: int | None,
     out: Path,
     *,
     has_cap: bool = True,
     challenge: bool = False,
 ) -> str:
     """Write an autograder for these chapters into a folder. Returns what to do with it. Raises UserError."""
-    if service == "github" and seed != 1:
+    if service == "github" and seed not in (None, HOME_SEED):
         raise UserError(
             "students can read the workflow in their repository, so your seed wouldn't be secret. Leave out "
-            "--seed here, and use it when you grade the final versions yourself"
+            "--seed here, and grade the final versions yourself"
         )
     if service == "gradescope" and len(one_for_each_chapter(chapters)) < len(chapters):
         raise UserError(
@@ -95,19 +102,38 @@ def write_autograder(
             "students. Make an assignment for each of the two"
         )
     files = {name: file.read_bytes() for one in chapters for name, file in one.definition_files.items()}
-    settings = Settings(service, tuple(one.key for one in chapters), seed, has_cap, challenge)
-    files["settings.json"] = msgspec.json.encode(settings)
+    settings = Settings(service, tuple(one.key for one in chapters), HOME_SEED, has_cap, challenge)
     if service == "github":
-        return _for_github(files, out)
-    return _for_gradescope(files, out) + (" Turn on the leaderboard there too." if challenge else "")
+        return _for_github(files | {_SETTINGS: msgspec.json.encode(settings)}, out)
+    settings = replace(settings, seed=seed or _seed_of(out / _ZIP, settings) or secret_seed())
+    backups = _for_gradescope(files | {_SETTINGS: msgspec.json.encode(settings)}, out)
+    leaderboard = " Turn on the leaderboard there too." if challenge else ""
+    return (
+        f'Upload {out / _ZIP} in the assignment\'s "Configure Autograder". Choose Ubuntu 22.04 there. In the '
+        "assignment's settings, raise the timeout to 40 minutes: 10 may be too few for a slow file."
+        f"{leaderboard}\n\nIt grades with seed {settings.seed}. {backup_note(backups)}"
+    ).rstrip()
 
 
-def _for_gradescope(files: Mapping[str, bytes], out: Path) -> str:
-    out.mkdir(parents=True, exist_ok=True)
-    path = out / "autograder.zip"
-    with tempfile.TemporaryDirectory() as folder, zipfile.ZipFile(path, "w") as packed:
+def _seed_of(path: Path, wanted: Settings) -> int | None:
+    """Return the secret seed of an earlier autograder of the same exercises, so an update keeps grades."""
+    try:
+        with zipfile.ZipFile(path) as packed:
+            before = msgspec.json.decode(packed.read(_SETTINGS), type=Settings)
+    except FileNotFoundError, zipfile.BadZipFile, KeyError, msgspec.MsgspecError:
+        return None  # there's none, or it isn't from kvlab
+    return before.seed if before.chapters == wanted.chapters and before.seed != HOME_SEED else None
+
+
+def _for_gradescope(files: Mapping[str, bytes], out: Path) -> list[Path]:
+    """Write the zip. Return the backup of the one before it."""
+    with tempfile.TemporaryDirectory() as folder:
         wheel = write_wheel(Path(folder))
-        packed.write(wheel, wheel.name)
+        files = {wheel.name: wheel.read_bytes(), **files}
+    out.mkdir(parents=True, exist_ok=True)  # so only the zip is ignored: GitHub's autograder may go there too
+    make_private(out, ["autograder*.zip"])
+    backups = back_up([out / _ZIP])
+    with zipfile.ZipFile(out / _ZIP, "w") as packed:
         for name, data in files.items():
             packed.writestr(name, data)
         for name, text in (("setup.sh", _SETUP), ("run_autograder", _RUN)):
@@ -115,10 +141,7 @@ def _for_gradescope(files: Mapping[str, bytes], out: Path) -> str:
             entry.create_system = 3  # Unix, also if this is Windows. Otherwise, unzip ignores the mode
             entry.external_attr = 0o755 << 16
             packed.writestr(entry, text)
-    return (
-        f'Upload {path} in the assignment\'s "Configure Autograder". Choose Ubuntu 22.04 there. In the '
-        "assignment's settings, raise the timeout to 40 minutes: 10 may be too few for a slow file."
-    )
+    return backups
 
 
 def _for_github(files: Mapping[str, bytes], out: Path) -> str:
@@ -126,25 +149,32 @@ def _for_github(files: Mapping[str, bytes], out: Path) -> str:
     if workflow.exists() and "kvlab grade --autograder" not in workflow.read_text(encoding="utf-8"):
         raise UserError(f"{workflow} isn't from kvlab. Remove it, or choose another --out")
     (out / _PLACE).mkdir(parents=True, exist_ok=True)
-    for old in (out / _PLACE).glob("kvlab-*.whl"):
-        old.unlink()
     wheel = write_wheel(out / _PLACE)
+    for old in set((out / _PLACE).glob("kvlab-*.whl")) - {wheel}:
+        old.unlink()
     for name, data in files.items():
         (out / _PLACE / name).parent.mkdir(exist_ok=True)
         (out / _PLACE / name).write_bytes(data)
     workflow.parent.mkdir(parents=True, exist_ok=True)
-    workflow.write_text(_WORKFLOW.format(place=_PLACE, wheel=wheel.name, python=_PYTHON), encoding="utf-8")
+    text = _WORKFLOW.format(place=_PLACE, wheel=wheel.name, python=_PYTHON)
+    backups = []
+    if workflow.exists() and not has_text(workflow, text):  # it may have the teacher's steps
+        backups.append(workflow.rename(free_name(workflow)))  # GitHub would run a second .yml
+    workflow.write_text(text, encoding="utf-8")
     return (
         f"{workflow} checks each push. Commit {workflow.parents[1]} to your students' template repository. "
-        "To push it over HTTPS, your token needs the scope `workflow`."
-    )
+        f"To push it over HTTPS, your token needs the scope `workflow`. {backup_note(backups)}"
+    ).rstrip()
 
 
 _KIND = "Wheel-Version: 1.0\nGenerator: kvlab\nRoot-Is-Purelib: true\nTag: py3-none-any\n"
 
 
 def write_wheel(folder: Path) -> Path:
-    """Write kvlab's wheel into this folder. Raises UserError if Python doesn't know kvlab as a package."""
+    """Write kvlab's wheel into this folder. Raises UserError if it isn't installed, or has private files."""
+    package = Path(__file__).parents[1]
+    if chapters_folder().parent != package:  # a clone
+        require_no_stray_files(package.parent)
     try:
         installed = metadata.distribution("kvlab")
     except metadata.PackageNotFoundError:
@@ -154,13 +184,13 @@ def write_wheel(folder: Path) -> Path:
     files = {f"{info}/{name}": (installed.read_text(name) or "").encode() for name in about}
     files[f"{info}/WHEEL"] = _KIND.encode()
     roots = {
-        "kvlab": Path(__file__).parents[1],
+        "kvlab": package,
         "kvlab/chapters": chapters_folder(),
         "kvlab/docs/designs": example("dynamo").parent,  # the starters of mydb
     }
     for inside, root in roots.items():
         for path in sorted(root.rglob("*")):
-            if path.is_file() and "__pycache__" not in path.parts:
+            if path.is_file() and is_packed(path.relative_to(root)):
                 files[f"{inside}/{path.relative_to(root).as_posix()}"] = path.read_bytes()
     return pack_wheel(folder, __version__, files)
 

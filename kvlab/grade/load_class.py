@@ -18,7 +18,7 @@ from kvlab.grade.manual_review import SavedAnswers
 from kvlab.grade.roster.class_list import ClassList, read_lists
 from kvlab.grade.roster.lookup import Names, Student
 from kvlab.grade.spreadsheet import is_sheet
-from kvlab.grade.submissions import Submission, submission
+from kvlab.grade.submissions import LATE, Submission, submission
 from kvlab.grade.teams import add_teammates, team_questions
 from kvlab.grade.tracks import ALL_OF_MYDB, required
 from kvlab.grade.uploads.owners import Owner, SubmittedFile, find_owners, submitted_files
@@ -132,8 +132,9 @@ def _introduce(every: list[Submission], listed: ClassList | None, names: Names) 
         names.add(mine.student, mine.student)  # so a correction finds them, also without a list
         if count[mine.name] > 1:
             mine.name = mine.student.label
-        if any(one.upload.late or mine.student in late for one in mine.files):
-            mine.notes.insert(0, "late")
+        if late_files := [one for one in mine.files if one.upload.late or mine.student in late]:
+            mine.notes.insert(0, LATE)
+            mine.late = [key for key in mine.versions if any(one.chapter == key for one in late_files)]
     if not listed:
         every.sort(key=lambda one: one.name.casefold())
 

@@ -7,8 +7,15 @@ from pathlib import Path
 import msgspec
 
 from kvlab.course.workspace import free_name
+from kvlab.grade.private_folder import make_private
 from kvlab.grade.uploads.archives import VERDICTS
 from kvlab.text.paths import is_forbidden
+
+_PATTERNS = (
+    *("feedback/", "graded/", "kept/", f"{VERDICTS}/", "*.csv", "*-feedback.zip", "seed*.json"),
+    *("class*.html", "questions*.html", "similar*.html"),
+)
+"""All that grading writes, with the backups."""
 
 
 class Results:
@@ -53,7 +60,7 @@ class Results:
                 self._clear(name)
 
     def __enter__(self) -> None:
-        self.out.mkdir(mode=0o700, parents=True, exist_ok=True)  # only for you: it has the seed, and all work
+        make_private(self.out, _PATTERNS)
         self._path.parent.mkdir(exist_ok=True)
 
     def __exit__(self, *_: object) -> None:

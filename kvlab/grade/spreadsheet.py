@@ -113,7 +113,13 @@ def written(points: float | None) -> str:
 
 
 def _from_excel(path: Path) -> dict[str, list[list[str]]]:
-    import python_calamine
+    try:
+        import python_calamine
+    except ModuleNotFoundError:  # pyproject.toml says where
+        raise UserError(
+            f"{path} can't be read, because the library python-calamine isn't installed. On Windows for ARM, "
+            "kvlab comes without it. Save the table as a CSV file, and give that one"
+        ) from None
 
     try:
         book = python_calamine.CalamineWorkbook.from_path(path)

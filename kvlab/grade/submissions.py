@@ -40,6 +40,7 @@ from kvlab.grade.uploads.piece_names import (
 
 VERSIONS_MAX = 5
 """The most files with one piece in a submission. With more, it may have the work of several students."""
+LATE = "late"
 OLDER_ATTEMPT = "an older attempt"
 NO_CHAPTER = "for an unknown chapter"
 """The result of a file such as mydb.py, until we know more."""
@@ -66,6 +67,8 @@ class Submission(msgspec.Struct):
     name: str = ""
     earlier: dict[Key, bytes] = {}
     """For a step of mydb: the file of the step before, if exactly one came with it. It needn't count."""
+    late: list[Key] = []
+    """The exercises whose file came late. Of any late upload, also one without an exercise, `notes` tells."""
 
     @property
     def pieces(self) -> dict[Key, bytes]:

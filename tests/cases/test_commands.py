@@ -295,6 +295,7 @@ def test_update_renews_a_corrected_starter_only_if_it_is_untouched():
     assert piece.read_text() == SOLUTION
 
 
+@pytest.mark.processes(sometimes=True)  # git, in a clone
 def test_autograders_take_the_starter_along(tmp_path):
     of = teachers(WITH_LEVEL)
     write_autograder("gradescope", [of], 1, tmp_path / "scope")

@@ -89,7 +89,7 @@ def test_each_student_has_a_line_while_the_grader_counts(tmp_path: Path) -> None
     for name in ("ann", "ben", "cleo", "dana"):
         (tmp_path / "class" / name).mkdir(parents=True)
         (tmp_path / "class" / name / "store.py").write_text(f"{solution}\n# {name}")
-    shown = kvlab(tmp_path, "grade", "class", "--jobs", "1", terminal=True)
+    shown = kvlab(tmp_path, "grade", "class", "--seed", "1", "--jobs", "1", terminal=True)
     assert "3 of 4 files" in shown
     assert re.findall(r"left *(ann|ben|cleo|dana)", shown) == []
 

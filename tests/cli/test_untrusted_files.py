@@ -81,7 +81,7 @@ def test_a_cluster_line_in_a_replay_runs_no_code():
     [
         ["break", "6", "theirs.scenario"],
         ["replay", "theirs.kvlab", "--plain"],
-        ["grade", "class", "--chapter", "4"],
+        ["grade", "class", "--chapter", "4", "--seed", "1"],
     ],
     ids=lambda command: command[0],
 )

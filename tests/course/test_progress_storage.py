@@ -161,7 +161,7 @@ def test_term_loses_nothing_and_the_place_is_right_each_time():
     assert (done("break"), done("build"), next_step()) == whole
 
     shutil.make_archive("class/ann", "zip", "ann")
-    graded = json.loads(kvlab("grade class --chapter 1 --chapter 3 --json").stdout)
+    graded = json.loads(kvlab("grade class --chapter 1 --chapter 3 --seed 1 --json").stdout)
     assert [one["passed"] for one in graded["chapters"].values()] == [True, True]
     assert [one["result"] for one in graded["wins"]] == ["won"]
     kvlab("init --from class/ann.zip again")
@@ -358,7 +358,7 @@ def test_empty_repository_can_become_a_workspace():
     assert next_step() == "1 learn"
 
 
-@pytest.mark.long
+@pytest.mark.processes(sometimes=True)  # git, in a clone
 @pytest.mark.parametrize("options", ["", "--from work.zip"])
 def test_repository_from_a_class_template_becomes_a_workspace_and_keeps_its_files(options):
     kvlab("grade --autograder github --chapter mydb-1 --out hw")

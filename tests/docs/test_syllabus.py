@@ -187,7 +187,7 @@ def test_assignment_leads_to_the_points_in_its_column(tmp_path, monkeypatch):
         f"Student,ID,Section,Essay (900),{name} (901)\n    Points Possible,,,20,{most}\n"
         '"Lee, Ann",101,A,,\n"Roe, Ben",102,A,,\n"Doe, Cy",103,A,,\n'
     )
-    done = CliRunner().invoke(main, [command, submissions, gradebook, *options])
+    done = CliRunner().invoke(main, [command, submissions, gradebook, *options, "--seed", "4711"])
     assert done.exit_code == 0, done.output
     imported = rows_in(Path(said(r"For Canvas, `(.+?)`", text)))
     assert [row[3:] for row in imported] == [[f"{name} (901)"], [most], [most], [most], ["0"]]

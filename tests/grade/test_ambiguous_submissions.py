@@ -34,7 +34,7 @@ AT = "_attempt_2026-12-20-10-00-00"
 
 
 def again(*arguments):
-    return CliRunner().invoke(main, ["grade", *arguments])
+    return CliRunner().invoke(main, ["grade", "--seed", "1", *arguments])
 
 
 # -- whose it is ---------------------------------------------------------------------------------

@@ -180,6 +180,46 @@ def test_workflow_is_written_again_with_only_the_new_wheel(tmp_path: Path, monke
     assert grade("--autograder", "gradescope", "--chapter", "1", "--out", tmp_path / "new").exit_code == 0
 
 
+@pytest.fixture
+def no_wheel(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(autograder, "write_wheel", lambda folder: autograder.pack_wheel(folder, "1", {}))
+
+
+@pytest.mark.usefixtures("no_wheel")
+def test_gradescope_gets_a_secret_seed_for_each_assignment_and_no_zip_is_lost():
+    def seed_in(name):
+        with zipfile.ZipFile(name) as packed:
+            return msgspec.json.decode(packed.read("settings.json"), type=Settings).seed
+
+    def write(*options):
+        done = grade("--autograder", "gradescope", "--chapter", *options)
+        assert str(seed_in("autograder.zip")) in done.output
+        return seed_in("autograder.zip")
+
+    Path("autograder.zip").write_text("my own")
+    assert write("1", "--seed", "1") == 1
+    first = write("1")
+    assert len(str(first)) == 12
+    assert write("1", "--no-cap") == first
+    assert write("2") != first
+    assert Path("autograder.1.zip").read_text() == "my own"
+    assert seed_in("autograder.4.zip") == first
+
+
+@pytest.mark.usefixtures("no_wheel")
+def test_github_has_seed_1_and_an_edited_workflow_is_kept():
+    workflow = Path(".github/workflows/kvlab.yml")
+    for _ in range(2):
+        assert grade("--autograder", "github", "--chapter", "1").exit_code == 0
+    assert msgspec.json.decode(Path(".github/kvlab/settings.json").read_bytes(), type=Settings).seed == 1
+    ours = workflow.read_text()
+    workflow.write_text(f"{ours}      - run: ruff check\n")
+    assert "kvlab.1.bak" in grade("--autograder", "github", "--chapter", "1").output
+    found = {path.name: path.read_text() for path in workflow.parent.iterdir()}
+    assert found == {"kvlab.yml": ours, "kvlab.1.bak": f"{ours}      - run: ruff check\n"}
+
+
 def test_student_hears_if_the_grader_has_failed(tmp_path: Path, monkeypatch) -> None:
     monkeypatch.setattr(batch, "check_piece", lambda *_, **__: PieceVerdict(1, "", "", 1, (), broken="a bug"))
     (tmp_path / STORE.piece).touch()

@@ -136,7 +136,7 @@ def test_without_the_cap_a_file_still_has_to_beat_its_starter():
     assert replace(verdict(), like_starter=True, has_cap=False).score == 0
 
 
-@pytest.mark.long
+@pytest.mark.processes(sometimes=True)  # git, in a clone
 @pytest.mark.parametrize(("options", "score"), [((), 3), (("--no-cap",), 7)])
 def test_autograder_has_the_cap_that_the_teacher_chose(runs, tmp_path, options, score):
     CliRunner().invoke(main, ["grade", "--autograder", "gradescope", "--chapter", "mydb-5", *options])

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from pathlib import Path
 
 import pytest
@@ -230,3 +231,10 @@ def test_list_that_cannot_be_read_names_the_cause(
     with pytest.raises(UserError) as caught:
         read_class(Path("list.csv"))
     assert said in str(caught.value)
+
+
+def test_excel_file_without_its_library_is_to_be_saved_as_csv(tmp_path, monkeypatch):
+    monkeypatch.setitem(sys.modules, "python_calamine", None)
+    (tmp_path / "list.xlsx").write_bytes(workbook("Name,ID", "Nora Vale,1"))
+    with pytest.raises(UserError, match=r"python-calamine isn't installed.* CSV"):
+        read_class(tmp_path / "list.xlsx")

@@ -8,7 +8,6 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
-from msgspec.structs import replace
 
 from kvlab.cli import main
 from kvlab.course.catalog import find_exercise, our_mydb
@@ -31,7 +30,7 @@ from kvlab.grade.batch import Graded
 from kvlab.grade.class_statistics import understood
 from kvlab.grade.exams.generate import ExamQuestion, templates
 from kvlab.grade.output import class_page
-from kvlab.grade.output.class_page import FIGURES, asks_from_the_exam, write_class_page
+from kvlab.grade.output.class_page import FIGURES
 from kvlab.grade.roster.lookup import Student
 from kvlab.grade.submissions import Submission
 
@@ -63,9 +62,8 @@ CLASS = [
 ]
 
 
-def page_of(of, done, folder: Path) -> str:
-    write_class_page(folder / "class.html", [understood(of, done)])
-    return unescape((folder / "class.html").read_text(encoding="utf-8"))
+def page_of(of, done) -> str:
+    return unescape(class_page.class_page([understood(of, done)]))
 
 
 @pytest.mark.long
@@ -82,9 +80,9 @@ def test_the_first_mistake_of_most_students_comes_before_its_consequences() -> N
     ]
 
 
-def test_page_has_a_question_and_no_names(tmp_path: Path) -> None:
-    page = page_of(RING, CLASS, tmp_path)
-    assert "Which server stores it?" in page
+def test_page_has_no_names_and_not_the_exam_s_question() -> None:
+    page = page_of(RING, CLASS)
+    assert "Which server stores it?" not in page
     assert "expected  'n2'" in page
     assert "Still broken" not in page
     assert "4 of 5" in page
@@ -92,13 +90,13 @@ def test_page_has_a_question_and_no_names(tmp_path: Path) -> None:
     assert [name for name in ("Ann.py", "Ben.py", "Cho", "Dan", "Eve", "home") if name in page] == []
 
 
-def test_class_without_mistakes_begins_with_the_next_failure(tmp_path: Path) -> None:
-    assert "Still broken" in page_of(RING, [graded("Ann")], tmp_path)
-    assert "Still broken" not in page_of(RING, [], tmp_path)
+def test_class_without_mistakes_begins_with_the_next_failure() -> None:
+    assert "Still broken" in page_of(RING, [graded("Ann")])
+    assert "Still broken" not in page_of(RING, [])
 
 
-def test_page_has_only_examples_that_fit_on_a_screen_and_the_usual_misunderstanding(tmp_path: Path) -> None:
-    page = page_of(RING, [graded("Ann", shares="x" * 200), graded("Ben", shares="y" * 199)], tmp_path)
+def test_page_has_only_examples_that_fit_on_a_screen_and_the_usual_misunderstanding() -> None:
+    page = page_of(RING, [graded("Ann", shares="x" * 200), graded("Ben", shares="y" * 199)])
     assert ("xxx" in page, "yyy" in page, "Ask yourself:</b> Upward?" in page) == (False, True, True)
 
 
@@ -120,6 +118,7 @@ def asked(monkeypatch) -> list:
     found = []
 
     def question(chapter, template, seed):
+        assert not template.on_paper
         found.append((chapter.number, template.checks))
         return ExamQuestion("", ("",), 0, "", "")
 
@@ -129,7 +128,7 @@ def asked(monkeypatch) -> list:
 
 @pytest.mark.long
 @pytest.mark.parametrize("of", our_mydb().values(), ids=our_mydb())
-def test_question_is_about_the_check_that_has_failed_or_the_page_says_that_none_is(of, asked, tmp_path):
+def test_question_is_about_the_check_that_has_failed_and_no_exam_asks_it(of, asked):
     cases = [(of.chapter, name, failing(of, name)) for name in of.check_names]
     cases += [
         (number, check.check, failing(of, EARLIER, about=f"{check.rule} (In a check of chapter {number}.)"))
@@ -137,28 +136,26 @@ def test_question_is_about_the_check_that_has_failed_or_the_page_says_that_none_
     ]
     for number, name, student in cases:
         asked.clear()
-        page = page_of(of, [student], tmp_path)
-        exists = any(name in one.checks for one in templates(loader.chapter(number).file("exam.toml")))
+        page = page_of(of, [student])
+        every = templates(loader.chapter(number).file("exam.toml"))
+        exists = any(name in one.checks and not one.on_paper for one in every)
         assert [(chapter, name in checks) for chapter, checks in asked] == [(number, True)] * exists, name
-        assert ("First, a question" in page, "None of our quiz" in page) == (exists, not exists), name
+        assert ("First, a question" in page) == exists, name
 
 
-def test_question_names_its_failure_and_is_never_about_a_crash(asked, tmp_path) -> None:
+def test_question_names_its_failure_and_is_never_about_a_crash(asked) -> None:
     of = mydb(5)
     crashes = [failing(of, "reads_the_newest", CheckOutcome.RAISED)] * 2
-    page = page_of(of, [failing(of, "repairs_on_a_read"), *crashes], tmp_path)
+    page = page_of(of, [failing(of, "ignores_late_messages"), *crashes])
     assert "a question about failure 2" in page
     assert "Failure 1: 2 of 3 went wrong here first</h3>\n<p>The code crashes" in page
-    assert ["repairs_on_a_read" in checks for _, checks in asked] == [True]
+    assert ["ignores_late_messages" in checks for _, checks in asked] == [True]
 
 
-def test_page_avoids_the_exam_s_question_if_another_one_fits(monkeypatch) -> None:
-    found = understood(mydb(5), [failing(mydb(5), "reads_the_newest")])
-    on_paper = replace(templates(RING.file("exam.toml"))[0], checks=["reads_the_newest"], on_paper=True)
-    monkeypatch.setattr(class_page, "templates", lambda _: [on_paper])
-    assert asks_from_the_exam(found)
-    monkeypatch.setattr(class_page, "templates", lambda _: [on_paper, replace(on_paper, on_paper=False)])
-    assert not asks_from_the_exam(found)
+def test_page_asks_and_answers_a_question_for_the_lecture() -> None:
+    page = page_of(mydb(5), [failing(mydb(5), "ignores_late_messages")])
+    assert "What does that replica have in the end?" in page
+    assert "<summary>Answer</summary><p><b>bread</b>" in page
 
 
 def test_three_failures_are_shown_and_equally_common_ones_in_the_order_of_the_checks() -> None:
@@ -227,9 +224,8 @@ def design(passes: int, figure: float | None) -> Graded:
         ([design(0, None)], [], []),
     ],
 )
-def test_designs_stand_in_the_order_of_their_points_and_figures(designs, rows, unmeasured, tmp_path) -> None:
-    write_class_page(tmp_path / "class.html", [understood(find_exercise("too-big"), designs)])
-    page = (tmp_path / "class.html").read_text(encoding="utf-8")
+def test_designs_stand_in_the_order_of_their_points_and_figures(designs, rows, unmeasured) -> None:
+    page = page_of(find_exercise("too-big"), designs)
     found = re.findall(r'<tr><td>(.+)<td>(.+)<td>(.+)\n<td style="--part: (.+)">', page)
     assert [" ".join(row) for row in found] == rows
     assert re.findall(r"(\d+) more couldn't be measured", page) == unmeasured
@@ -237,7 +233,7 @@ def test_designs_stand_in_the_order_of_their_points_and_figures(designs, rows, u
     assert ("side by side" in page, "a cart is gone" in page) == (bool(rows), True)
 
 
-def test_page_counts_each_file_at_its_first_failed_milestone(tmp_path):
+def test_page_counts_each_file_at_its_first_failed_milestone():
     of = mydb(6)
 
     def student(*failed):
@@ -257,6 +253,6 @@ def test_page_counts_each_file_at_its_first_failed_milestone(tmp_path):
             },
         )
 
-    page = page_of(of, [student(13, 14), student(2, 13), student(13), student()], tmp_path)
+    page = page_of(of, [student(13, 14), student(2, 13), student(13), student()])
     assert re.findall(r"(\d) of 4\s*<td>Milestone (\d+)", page) == [("1", "2"), ("2", "13")]
     assert "On 1 more, no milestone could run" in page

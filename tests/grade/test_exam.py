@@ -107,8 +107,8 @@ def test_gossip_question_has_the_same_choices_and_answer_for_the_readers_databas
         assert "suspect" not in ours.text
 
 
-def test_key_names_the_letter_of_a_released_paper_that_had_more_choices(tmp_path):
-    key = generate.write_exam(tmp_path, [CHAPTERS[7]], 7)[1].read_text(encoding="utf-8")
+def test_key_names_the_letter_of_a_released_paper_that_had_more_choices():
+    _, key = generate.exam_pages([CHAPTERS[7]], 7, "A")
     assert re.findall(r"<b>\d\. (.*?)</b>(.*?)<br>", key.replace("\n", "")) == [
         ("A: alive", ""),
         ("B: failed", " (C, if your paper has 3 choices)"),
@@ -144,6 +144,21 @@ def test_paper_and_key_name_their_group_and_the_paper_keeps_the_seed_secret(tmp_
     assert paper.removeprefix("Exam, ") in key
     assert titles("--seed", "4712")[0] != paper
     assert titles("--seed", "4711", "--group", "<B>")[0] == "Exam, group &lt;B&gt;"
+
+
+def test_each_exam_has_a_long_seed_of_its_own_and_earlier_ones_stay_in_pairs(tmp_path, monkeypatch):
+    def write(*options):
+        assert CliRunner().invoke(main, ["exam", "4", "--out", str(tmp_path), *options]).exit_code == 0
+        return {path.name: path.read_text(encoding="utf-8") for path in tmp_path.glob("*.html")}
+
+    monkeypatch.setattr(generate, "paper_templates", lambda _: [])
+    (tmp_path / "exam.1.html").write_text("last year's")
+    first, second = write(), write()
+    assert (second["exam.2.html"], second["key.2.html"]) == (first["exam.html"], first["key.html"])
+    assert second["exam.1.html"] == "last year's"
+    (old,), (new,) = (re.findall(r"<h1>.* seed (\d{12})<", one["key.html"]) for one in (first, second))
+    assert old != new
+    assert write("--seed", new) == second
 
 
 DRAWN = {
@@ -193,7 +208,7 @@ def test_names_of_the_readers_database_give_the_exam_of_their_chapters(monkeypat
 
     def write_exam(out, chapters, seed, group):
         asked_for.append([chapter.number for chapter in chapters])
-        return out, out
+        return []
 
     asked_for = []
     monkeypatch.setattr("kvlab.cli.exam.write_exam", write_exam)
@@ -214,10 +229,8 @@ def test_question_without_a_right_choice_is_refused() -> None:
         generate.fill(CHAPTERS[1], asked, {}, 11)
 
 
-def test_the_key_fits_a_paper_of_the_last_release_and_goes_on_with_clocks_and_a_history(tmp_path):
-    paper, key = (
-        path.read_text("utf-8") for path in generate.write_exam(tmp_path, [CHAPTERS[5], CHAPTERS[6]], 7)
-    )
+def test_the_key_fits_a_paper_of_the_last_release_and_goes_on_with_clocks_and_a_history():
+    paper, key = generate.exam_pages([CHAPTERS[5], CHAPTERS[6]], 7, "A")
     letters = " ".join(map("".join, re.findall(r"<b>(\d+)\. (\w):", key)))
     released = "1C 2B 3A 4B 5C 6A 7C 8A 9C 10C"
     assert letters == f"{released} 11B 12A 13G"

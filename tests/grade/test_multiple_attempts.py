@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 
 import pytest
@@ -192,3 +193,11 @@ def test_later_file_that_may_be_meant_as_the_piece_is_named(name, beside, grade)
     grade({on(1, "store.py"): POOR, on(2, name): "Hello"} | beside, "", "--chapter", "1", "--out", "reports")
     assert points() == {"Nora Vale": "4"}
     assert rows(OUT / "table.csv")[1][-1].endswith(f"no work for it in the later {name}")
+
+
+def test_late_names_the_chapter_if_several_are_graded(grade):
+    files = {"roebo_102_9001_store.py": "a = 1 #8", "roebo_LATE_102_9002_ring.py": "a = 1 #8"}
+    options = "--chapter", "1", "--chapter", "3", "--out", "reports"
+    assert "Late:\n  roebo (chapter 3)\n" in grade(files, "", *options).output
+    assert points(place=-1) == {"roebo": "late (chapter 3)"}
+    assert json.loads(grade(files, "", *options, "--json").stdout)["late"] == [3]

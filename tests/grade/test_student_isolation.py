@@ -29,6 +29,8 @@ STORE = loader.chapter(1)
 RIGHT = STORE.file("solution.py").read_text(encoding="utf-8")
 GET = "        item = self.held.get(key)\n"
 
+GRADE = ("grade", "--seed", "1")
+
 
 def at_each_get(line: str) -> str:
     assert GET in RIGHT
@@ -89,7 +91,7 @@ def test_a_right_and_an_unreadable_file_are_graded(tmp_path: Path) -> None:
         (tmp_path / "all" / student).mkdir(parents=True)
         (tmp_path / "all" / student / STORE.piece).write_text(CLASS[student][0], encoding="utf-8")
     CliRunner().invoke(
-        main, ["grade", str(tmp_path / "all"), "--chapter", "1", "--out", str(tmp_path / "out")]
+        main, [*GRADE, str(tmp_path / "all"), "--chapter", "1", "--out", str(tmp_path / "out")]
     )
     for student in ("ann", "eve"):
         assert CLASS[student][1] in (tmp_path / "out" / "feedback" / f"{student}.txt").read_text("utf-8")
@@ -166,7 +168,7 @@ def test_link_in_a_submission_is_not_followed(tmp_path: Path) -> None:
     shutil.copyfile(STORE.file("solution.py"), tmp_path / "elsewhere.py")
     (tmp_path / "all" / "mal" / STORE.piece).symlink_to(tmp_path / "elsewhere.py")
     out = tmp_path / "out"
-    done = CliRunner().invoke(main, ["grade", str(tmp_path / "all"), "--json", "--out", str(out)])
+    done = CliRunner().invoke(main, [*GRADE, str(tmp_path / "all"), "--json", "--out", str(out)])
     assert done.exit_code == 1
     (why,) = json.loads(done.output)["unrecognized"]
     assert why in (out / "feedback" / "mal.txt").read_text(encoding="utf-8")
@@ -254,11 +256,11 @@ def test_results_next_to_the_submissions_are_not_graded_as_submissions(
     work = tmp_path / "submissions" / "ann" / "kv" / STORE.piece
     work.parent.mkdir(parents=True)
     work.write_text("a = 1")
-    assert CliRunner().invoke(main, ["grade", "submissions", "--out", "."]).exit_code == 0
+    assert CliRunner().invoke(main, [*GRADE, "submissions", "--out", "."]).exit_code == 0
     assert [path for path in (tmp_path / "submissions").rglob("*") if path.is_file()] == [work]
     monkeypatch.chdir(tmp_path / "submissions")
     for _ in range(2):
-        done = CliRunner().invoke(main, ["grade", ".", "--json"])
+        done = CliRunner().invoke(main, [*GRADE, ".", "--json"])
         assert [json.loads(line)["student"] for line in done.output.splitlines()] == ["ann"]
     assert "Choose another --out" in CliRunner().invoke(main, ["grade", ".", "--out", "."]).output
 
@@ -268,7 +270,7 @@ def test_a_problem_that_many_students_have_is_said_once(tmp_path: Path) -> None:
     for student in ("ann", "bo"):
         (tmp_path / "work" / student).mkdir(parents=True)
         (tmp_path / "work" / student / STORE.piece).touch()
-    done = CliRunner().invoke(main, ["grade", str(tmp_path / "work"), "--out", str(tmp_path / "reports")])
+    done = CliRunner().invoke(main, [*GRADE, str(tmp_path / "work"), "--out", str(tmp_path / "reports")])
     assert "\n  ann; bo, ch 1: store.py: this file is empty" in done.output
 
 
@@ -278,7 +280,7 @@ def test_chapter_that_is_named_twice_counts_once(tmp_path: Path) -> None:
     (tmp_path / "ann" / STORE.piece).write_text("def (", encoding="utf-8")
     out = tmp_path / "out"
     twice = ["--chapter", "1", "--chapter", "1", "--out", str(out)]
-    CliRunner().invoke(main, ["grade", str(tmp_path / "ann"), *twice])
+    CliRunner().invoke(main, [*GRADE, str(tmp_path / "ann"), *twice])
     assert "total (of 16)" in (out / "table.csv").read_text(encoding="utf-8")
 
 

@@ -42,7 +42,10 @@ def checked(chapter: loader.Chapter, piece: Path, *_: object) -> Verdict:
 
 @pytest.fixture
 def grade(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Any:
-    """Return a function that grades these files. Their checks don't run, nor the class page's question."""
+    """Return a function that grades these files. Their checks don't run, nor the class page's question.
+
+    The seed is 1, unless an option gives another.
+    """
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(batch, "check_piece", checked)
     monkeypatch.setattr(class_page, "question", lambda *_, **__: ExamQuestion("", ("",), 0, "", ""))
@@ -51,7 +54,7 @@ def grade(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Any:
         (tmp_path / "class.zip").write_bytes(packed(files))
         (tmp_path / "list.csv").write_text(class_list, encoding="utf-8")
         lists = ["list.csv"] if class_list else []
-        return CliRunner().invoke(main, ["grade", "class.zip", *lists, *options])
+        return CliRunner().invoke(main, ["grade", "class.zip", *lists, "--seed", "1", *options])
 
     return run
 

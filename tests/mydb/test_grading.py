@@ -182,7 +182,7 @@ def test_autograder_takes_either_way_and_names_a_file_that_it_leaves_out():
         write_autograder("gradescope", [RING, mydb(3)], 1, Path())
 
 
-@pytest.mark.long
+@pytest.mark.processes(sometimes=True)  # git, in a clone
 def test_autograder_brings_the_starters(tmp_path):
     with zipfile.ZipFile(write_wheel(tmp_path)) as wheel:
         assert f"kvlab/docs/designs/{mydb(1).starter_file.name}" in wheel.namelist()

@@ -36,7 +36,7 @@ def test_old_reports_next_to_the_submissions_are_not_a_student(
     assert before
     (tmp_path / "ann").mkdir()
     shutil.copyfile(loader.chapter(1).starter, tmp_path / "ann" / "store.py")
-    done = CliRunner().invoke(main, ["grade", ".", "--chapter", "1", "--json"])
+    done = CliRunner().invoke(main, ["grade", ".", "--chapter", "1", "--seed", "1", "--json"])
     assert done.exit_code == 0, done.output
     (now,) = map(json.loads, done.output.splitlines())
     assert (now["student"], now["chapters"]) == ("ann", {"1": {"score": 0, "of": 16, "passed": False}})
@@ -50,7 +50,7 @@ def test_json_output_still_has_all_its_fields(tmp_path: Path) -> None:
     (tmp_path / "bob").mkdir()
     shutil.copyfile(loader.chapter(1).starter, tmp_path / "bob" / "store.py")
     shutil.copyfile(loader.chapter(3).file("solution.py"), tmp_path / "bob" / "ring.py")
-    options = ["--chapter", "1", "--chapter", "3", "--json", "--out", str(tmp_path / "out")]
+    options = ["--chapter", "1", "--chapter", "3", "--seed", "1", "--json", "--out", str(tmp_path / "out")]
     now = json.loads(CliRunner().invoke(main, ["grade", str(tmp_path / "bob"), *options]).output)
     assert {name: now[name] for name in bob} == bob
 

@@ -24,9 +24,12 @@ from kvlab.course.pieces.loader import Chapter
 from kvlab.course.predict import ask_all
 from kvlab.errors import KvlabError
 from kvlab.grade.exams.theory import theory_questions
-from kvlab.grade.output.html import choices, sentence, small_table, write_page
+from kvlab.grade.output.html import choices, page, sentence, small_table
+from kvlab.grade.private_folder import make_private
 from kvlab.script.parse import parse
+from kvlab.text.backups import back_up, has_text
 
+PAPER, KEY = "exam.html", "key.html"
 CARTS = range(11, 99)
 """The numbers of carts. Each lies on other servers."""
 PHOTO = "x" * 260
@@ -137,14 +140,24 @@ def _released_letter(asked: Asked, one: ExamQuestion) -> str:
 
 
 def group_of(seed: int) -> str:
-    """Return a name for the group that writes this exam. The seed itself would give the key away."""
+    """Return a name for the group that writes this exam. Millions of secret seeds have the same one."""
     return "".join(random.Random(f"group {seed}").choices("BCDFGHJKLMNPRSTVWXZ", k=4))
 
 
-def write_exam(out: Path, chapters: Sequence[Chapter], seed: int, group: str = "") -> tuple[Path, Path]:
-    """Write the paper for the students, and the key. Both name their group. Returns their paths."""
-    group = group or group_of(seed)
-    out.mkdir(parents=True, exist_ok=True)
+def write_exam(out: Path, chapters: Sequence[Chapter], seed: int, group: str = "") -> list[Path]:
+    """Write PAPER and KEY into a folder. If it has those of another exam, return their backups."""
+    paper, key = exam_pages(chapters, seed, group or group_of(seed))
+    pages = {out / PAPER: paper, out / KEY: key}
+    make_private(out, ("exam*.html", "key*.html"))
+    is_other = any(path.exists() and not has_text(path, text) for path, text in pages.items())
+    backups = back_up(list(pages)) if is_other else []
+    for path, text in pages.items():
+        path.write_text(text, encoding="utf-8")
+    return backups
+
+
+def exam_pages(chapters: Sequence[Chapter], seed: int, group: str) -> tuple[str, str]:
+    """Return the paper for the students, and the key. Both name their group."""
     paper = [
         '<p class="fill">Name <span></span> Number <span></span></p>',
         "<p>Each question has one right answer. It's about the store of the chapter above it, without the ",
@@ -157,8 +170,8 @@ def write_exam(out: Path, chapters: Sequence[Chapter], seed: int, group: str = "
     ]
     places = count(1)
     for chapter in chapters:
-        for page in (paper, answers):
-            page.append(f"<h2>{escape(chapter.title)}</h2>")
+        for rows in (paper, answers):
+            rows.append(f"<h2>{escape(chapter.title)}</h2>")
         for asked in paper_templates(chapter):
             place, one = next(places), question(chapter, asked, seed)
             paper.append(f'<div class="question">{place}. {sentence(one.text)}{choices(one.choices)}</div>')
@@ -171,8 +184,8 @@ def write_exam(out: Path, chapters: Sequence[Chapter], seed: int, group: str = "
     # These come last. So a paper that was printed without them has the same numbers as today's key.
     theory = [one for chapter in chapters for one in theory_questions(chapter.number, seed)]
     if theory:
-        for page in (paper, answers):
-            page.append("<h2>Work it out</h2>")
+        for rows in (paper, answers):
+            rows.append("<h2>Work it out</h2>")
         answers += [
             "<p>Did you print the exam with an older version of kvlab? Then it may lack this part. ",
             "The answers above still fit it.</p>",
@@ -184,7 +197,5 @@ def write_exam(out: Path, chapters: Sequence[Chapter], seed: int, group: str = "
             f'<div class="question"><b>{place}. {chr(ord("A") + task.right)}: ',
             f"{escape(task.choices[task.right])}</b><br>{given}{sentence(task.why)}</div>",
         ]
-    exam, key = out / "exam.html", out / "key.html"
-    write_page(exam, f"Exam, group {group}", paper)
-    write_page(key, f"Key to the exam of group {group}, with seed {seed}", answers)
-    return exam, key
+    key_title = f"Key to the exam of group {group}, with seed {seed}"
+    return page(f"Exam, group {group}", paper), page(key_title, answers)

@@ -1,19 +1,19 @@
 """Class page: show on a projector where the class went wrong, and which question to begin with.
 
 Invariant: it has no names. Students' code only comes from the examples of class_statistics.py.
+Invariant: it asks no question that an exam asks.
 """
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from html import escape
-from pathlib import Path
 
 from kvlab.course.chapters import chapters
 from kvlab.course.finale.fewest_servers import OURS
 from kvlab.errors import listed
 from kvlab.grade.class_statistics import CommonFailure, Topic, Understood
 from kvlab.grade.exams.generate import Asked, question, templates
-from kvlab.grade.output.html import choices, colored_lines, sentence, write_page
+from kvlab.grade.output.html import choices, colored_lines, page, sentence
 
 FIGURES = {
     "dead_percent": ("ok, one dead", "{:.0f}%"),
@@ -27,26 +27,19 @@ FIGURES = {
 _ABOUT_NAMES = "Ann and Ben are the shop's customers. x1 or x2 replaces a word that may be a student's name."
 
 
-def write_class_page(path: Path, found: Sequence[Understood]) -> None:
+def class_page(found: Sequence[Understood]) -> str:
     lines = [line for one in found for line in _chapter(one)]
     if any(failure.example for one in found for failure in one.common):
         lines.append(f"<hr><p><small>{_ABOUT_NAMES}</small></p>")
-    write_page(path, "What was difficult", lines)
-
-
-def asks_from_the_exam(found: Understood) -> bool:
-    """Return whether the page gives away the answer to a question of `kvlab exam`."""
-    fitting = (_fitting_question(failure.topic) for failure in found.common)
-    return next((asked.on_paper for asked in fitting if asked), False)
+    return page("What was difficult", lines)
 
 
 def _fitting_question(topic: Topic) -> Asked | None:
-    """Return a question about this check, if it has one. Prefer one that no exam asks."""
+    """Return a question about this check, if it has one that no exam asks."""
     if topic.is_crash or not topic.chapter:
         return None
     every = templates(chapters()[topic.chapter].file("exam.toml"))
-    fitting = [asked for asked in every if topic.check in asked.checks]
-    return min(fitting, key=lambda asked: asked.on_paper, default=None)
+    return next((asked for asked in every if topic.check in asked.checks and not asked.on_paper), None)
 
 
 def _question(found: Understood) -> Iterator[str]:
@@ -59,9 +52,7 @@ def _question(found: Understood) -> Iterator[str]:
             yield f"<details><summary>Answer</summary><p><b>{escape(asked.choices[asked.right])}</b>. "
             yield f"{sentence(asked.why)}</p></details>"
             return
-    if found.common:
-        yield "<p>None of our quiz questions is about what went wrong here.</p>"
-    elif found.handed_in and found.passed == found.handed_in:
+    if not found.common and found.handed_in and found.passed == found.handed_in:
         go_on = " Go on with “Still broken”, at the end of the lesson." if found.chapter.build_chapter else ""
         yield f"<p>No check failed.{go_on}</p>"
 

@@ -3,7 +3,6 @@
 import re
 from collections.abc import Iterable, Sequence
 from html import escape
-from pathlib import Path
 
 _STYLE = """
 :root { color-scheme: light dark; --ink: light-dark(#1d2733, #e8edf4); --paper: light-dark(#fff, #12151d);
@@ -35,10 +34,6 @@ summary { cursor: pointer; color: var(--blue); }
   .report { padding: 0.5rem; font-size: 0.68em; white-space: pre-wrap; overflow-wrap: anywhere; } }
 @media print { body { max-width: none; margin: 0; font-size: 11pt; color: #000; background: #fff; } }
 """
-
-
-def write_page(path: Path, title: str, body: Iterable[str]) -> None:
-    path.write_text(page(title, body), encoding="utf-8")
 
 
 def page(title: str, body: Iterable[str]) -> str:

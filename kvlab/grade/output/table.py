@@ -6,9 +6,11 @@ from kvlab.course.catalog import label, short_label
 from kvlab.course.exercise_interface import Exercise
 from kvlab.course.verdict import Challenge, Key
 from kvlab.course.verdict_json import problem
+from kvlab.errors import listed
 from kvlab.grade.batch import Graded
 from kvlab.grade.roster.lookup import Student, plain
 from kvlab.grade.spreadsheet import Rows, number_in, written
+from kvlab.grade.submissions import LATE, Submission
 
 FILE_HEADS = ("file", "student", "why", "result")
 
@@ -29,9 +31,15 @@ def point_rows(
         team = [f"in a team with {' + '.join(mine.teammates)}"] if mine.teammates else []
         servers = [_servers(verdict.challenge) for verdict in one.verdicts.values() if verdict.challenge]
         copies = similar.get(mine.name, [])
-        notes = "; ".join([*mine.notes, *team, *by_hand, *one.faults, *errors, *copies, *servers])
+        own = [LATE + late_chapters(mine, chapters) if note == LATE else note for note in mine.notes]
+        notes = "; ".join([*own, *team, *by_hand, *one.faults, *errors, *copies, *servers])
         points = [written(one.scores.get(chapter.key)) for chapter in chapters]
         yield [mine.student.name, "".join(mine.student.ids[:1]), *points, written(one.total), notes]
+
+
+def late_chapters(mine: Submission, chapters: Sequence[Exercise]) -> str:
+    """Return the late exercises in brackets, after a space. Return "" if only one exercise is graded."""
+    return f" ({listed(map(label, mine.late))})" if mine.late and len(chapters) > 1 else ""
 
 
 def _servers(found: Challenge) -> str:
@@ -52,6 +60,11 @@ def file_rows(done: Graded) -> Iterator[list[str]]:
 
 def _key(student: Student) -> tuple[str, str]:
     return student.name, plain("".join(student.ids[:1]))
+
+
+def exercises_in(rows: Rows) -> set[str]:
+    """Return the labels of the exercises that have a column in these rows of a table.csv."""
+    return {head.partition(" (of ")[0] for row in rows[:1] for head in row if " (of " in head} - {"total"}
 
 
 def fallen(before: Rows, done: Sequence[Graded], numbers: Sequence[Key]) -> Iterator[str]:

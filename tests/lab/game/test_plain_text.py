@@ -71,7 +71,7 @@ def test_a_played_win_is_graded_as_a_typed_one(tmp_path, monkeypatch):
             assert kvlab("break", 1).exit_code == 0
         progress = kvlab("progress").stdout.replace(way, "")
         monkeypatch.chdir(tmp_path / way)
-        graded = kvlab("grade", ".", "--chapter", 1, "--out", tmp_path / f"{way}-reports")
+        graded = kvlab("grade", ".", "--chapter", 1, "--seed", 1, "--out", tmp_path / f"{way}-reports")
         assert graded.exit_code == 0
         rows.append((progress, made.done(), [line for line in graded.stdout.splitlines() if "ann " in line]))
     assert rows[0] == rows[1]

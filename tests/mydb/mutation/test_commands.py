@@ -175,7 +175,7 @@ def test_class_gets_sheets_and_a_key_and_no_other_grade(tmp_path, monkeypatch):
     for name, code in {"Ann <b>": marked, "Ben": marked, "Cy": "def (", "Di": solution_text(1, 4)}.items():
         Path("in", name).mkdir(parents=True)
         Path("in", name, "mydb_1.py").write_text(code)
-    command = "grade", "in", "--chapter", "mydb-1"
+    command = "grade", "in", "--chapter", "mydb-1", "--seed", "1"
     assert kvlab(*command).exit_code == 0
     table = Path("reports/mydb-1/table.csv").read_bytes()
 
