@@ -151,7 +151,9 @@ bench: $(READY)  ## measure the speed, in about 15 minutes: ARGS=--help lists th
 
 site: $(READY)-docs  ## build the course site into site/: docs/publish.md explains SITE_URL and SITE_NAME
 	@$(RUN) kvlab.web.publish.site_url
-	@$(NAME_AS_TEXT); $(PAGES)
+	@$(RUN) kvlab.web.publish.private_files
+	@# mkdocs writes a page that the side bar lacks before it complains. That may be an exam.
+	@$(NAME_AS_TEXT); $(PAGES) || { rm -rf site; exit 1; }
 	@# A page that fetched anything from another host would not be readable without a network.
 	@! grep -rnEo --include='*.html' '<(script|link|img|iframe|source)[^>]+(src|href)="?(https?:)?//[^ >]+' site \
 		| grep -v 'rel="canonical"'

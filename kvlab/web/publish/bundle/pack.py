@@ -38,6 +38,7 @@ from kvlab.course.mydb.solutions import SOURCE
 from kvlab.course.pieces import loader
 from kvlab.course.pieces.piece import PIECE_FOLDER
 from kvlab.design.examples import EXAMPLES, example, growth_folder
+from kvlab.grade.stray_files import is_packed
 from kvlab.system.cores import usable_cores
 from kvlab.web import exercises, figures
 from kvlab.web.publish.bundle import game_openings, stdlib_subset, strip_docstrings
@@ -308,7 +309,8 @@ def files_of(name: str) -> dict[str, bytes]:
             "hints.md",
         ):
             beside += [*chapters.glob(f"*/{pattern}"), *chapters.glob(f"*/{PIECE_FOLDER}/{pattern}")]
-    return found | {f"kvlab/{one.relative_to(ROOT).as_posix()}": one.read_bytes() for one in sorted(beside)}
+    found |= {f"kvlab/{one.relative_to(ROOT).as_posix()}": one.read_bytes() for one in sorted(beside)}
+    return {path: data for path, data in found.items() if is_packed(Path(path))}
 
 
 def compile_all(
