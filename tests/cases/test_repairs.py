@@ -9,14 +9,14 @@ from kvlab.course.projects.project import find
 from kvlab.course.verdict import CheckOutcome
 from kvlab.grade.similarity import is_begun, is_small_repair
 from tests.cases.repairs import FAILS_FIRST, RIGHT, WRONG, repaired
-from tests.helpers.seeds import each_seed, sample
+from tests.helpers.seeds import each_seed
 
 CASES = our_cases()
 
 
-def each_of(repairs, one_in=1):
+def each_of(repairs):
     return pytest.mark.parametrize(
-        ("case", "name"), [(case, name) for case in CASES for name in sample(repairs[case], one_in)]
+        ("case", "name"), [(case, name) for case in CASES for name in repairs[case]]
     )
 
 
@@ -37,13 +37,15 @@ def test_starter_works_on_a_good_day_and_fails_in_the_attack(case, seed, tmp_pat
 
 @pytest.mark.long
 @each_seed(5)
-@each_of(RIGHT, one_in=3)
+@pytest.mark.corpus(chapter="case")
+@each_of(RIGHT)
 def test_right_repair_passes(case, name, seed, tmp_path):
     assert first_failure(case, RIGHT[case][name], seed, tmp_path) is None
 
 
 @pytest.mark.long
 @each_seed(10)
+@pytest.mark.corpus(chapter="case")
 @each_of(WRONG)
 def test_wrong_repair_fails_at_its_check_and_not_by_a_crash(case, name, seed, tmp_path):
     failed = first_failure(case, WRONG[case][name], seed, tmp_path)

@@ -19,7 +19,6 @@ from kvlab.script.run import config_of
 from kvlab.script.validate import validated
 from tests.explain.sentences import falsehoods
 from tests.explain.small import explain
-from tests.helpers.seeds import sample
 from tests.helpers.variants import design_file, design_files
 from tests.projects.designs import SUBTLE, design
 from tests.projects.mistakes import BIG, INTERRUPTED, ONE_MISTAKE, WRONG, changed, checked
@@ -85,10 +84,10 @@ def defines_a_node(path):
     return any(ast.unparse(base) in ("kvlab.Node", "Node") for one in classes for base in one.bases)
 
 
-@pytest.mark.sweep
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     "path",
-    [*sorted(FAILING.values()), *sample([PROOFS / f"{one.stem}.scenario" for one in REAL], 5)],
+    [*sorted(FAILING.values()), *(PROOFS / f"{one.stem}.scenario" for one in REAL)],
     ids=lambda path: path.stem,
 )
 def test_every_sentence_is_true(path):
@@ -105,10 +104,8 @@ def assert_true(project, piece, name, only):
     assert not check.passed
 
 
-@pytest.mark.sweep
-@pytest.mark.parametrize(
-    ("project", "name", "only"), sample(SOLUTIONS, 5), ids=lambda of: getattr(of, "name", of)
-)
+@pytest.mark.corpus
+@pytest.mark.parametrize(("project", "name", "only"), SOLUTIONS, ids=lambda of: getattr(of, "name", of))
 def test_every_sentence_about_a_wrong_solution_of_a_project_is_true(project, name, only):
     assert_true(project, design(name), name, only)
 

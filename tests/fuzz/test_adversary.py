@@ -19,7 +19,6 @@ from kvlab.fuzz.plan import calm_plan
 from kvlab.fuzz.search import hurried, played, search, sized
 from kvlab.script.commands import Cut, Get, Hold, Kill, Partition, Put
 from tests.fuzz.searching import REAL, first_failure, history_of, written
-from tests.helpers.seeds import sample
 from tests.helpers.variants import design_file
 from tests.real_bugs import without_the_bug
 
@@ -44,14 +43,14 @@ def test_a_played_run_is_a_scenario_in_which_clients_hear_the_same(name, nodes, 
 
 
 @pytest.mark.long
-@pytest.mark.sweep
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     "name",
-    sample([
+    [
         "raft_local_read", "raft_no_leader_is_failed", "raft_commits_uncompared", "lease_wall_clock",
         "lease_restart_votes", "vr_transfer_truncates", "vr_recovering_reports", "isr_cuts_to_watermark",
         "dynamo_ignores_tombstone",
-    ], 2),
+    ],
 )  # fmt: skip
 def test_the_search_finds_a_bug_like_one_that_a_real_system_shipped(name):
     """For all twenty: python -m bench bugs."""

@@ -11,7 +11,6 @@ from kvlab.fuzz.judge import Kind, judge
 from kvlab.fuzz.search import hurried, search
 from kvlab.fuzz.statistics import FuzzStatistics
 from tests.fuzz.searching import REAL, SOLO, first_failure, history_of, written
-from tests.helpers.seeds import sample
 from tests.helpers.variants import design_files
 from tests.real_bugs import without_the_bug
 
@@ -76,8 +75,8 @@ def summary(path, seed):
 
 
 @pytest.mark.long
-@pytest.mark.sweep
-@pytest.mark.parametrize("path", sample(design_files(REAL / "book"), 3), ids=lambda path: path.stem)
+@pytest.mark.corpus
+@pytest.mark.parametrize("path", design_files(REAL / "book"), ids=lambda path: path.stem)
 def test_the_search_finds_a_bug_from_each_chapter(path):
     text = first_failure(path).plan.text()
     assert not history_of(text).holds

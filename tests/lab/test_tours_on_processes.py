@@ -5,15 +5,14 @@ import pytest
 from kvlab.cli.lab import driver_for
 from kvlab.lab.defaults import default_config
 from kvlab.lab.tours.definitions import TOURS
-from tests.helpers.seeds import sample
 from tests.lab.pilot import lab, text, until
 
 STEP_S = 60.0
 
 
 @pytest.mark.processes
-@pytest.mark.sweep
-@pytest.mark.parametrize("stage", sample(sorted(TOURS, reverse=True), one_in=5))
+@pytest.mark.corpus
+@pytest.mark.parametrize("stage", sorted(TOURS, reverse=True))
 def test_enter_leads_through_the_whole_tour(stage):
     async def press_enter(pilot, app):
         touring = app.controls.touring

@@ -12,7 +12,7 @@ from kvlab.course.runner.job import CheckOptions
 from kvlab.course.verdict import CheckOutcome
 from kvlab.explain.violation import Leftovers
 from tests.cases.fixtures import kvlab
-from tests.helpers.seeds import FIRST, each_seed, sample
+from tests.helpers.seeds import FIRST, each_seed
 from tests.mydb.edits import FLAT_LIST, MODULO, RIGHT, STEP_NUMBERS, SWEEP, WRONG, edited
 
 pytestmark = pytest.mark.long
@@ -43,16 +43,17 @@ def test_our_file_passes(chapter, seed):
 
 
 @each_seed(1, fixed=(2,))
-@pytest.mark.parametrize("name", sample(RIGHT, 3))
+@pytest.mark.corpus
+@pytest.mark.parametrize("name", RIGHT)
 def test_another_design_passes(name, seed, tmp_path):
     chapter, edits = RIGHT[name]
     assert failures(chapter, edited(chapter, edits, tmp_path), seed) == []
 
 
-@pytest.mark.sweep
+@pytest.mark.corpus(chapter="chapter")
 @pytest.mark.parametrize(
     ("chapter", "name", "edits"),
-    [(*place, edits) for place, every in WRONG.items() for edits in sample(every, 2)],
+    [(*place, edits) for place, every in WRONG.items() for edits in every],
 )
 def test_check_catches_the_mistake_in_a_run_that_fails_again(chapter, name, edits, tmp_path):
     check = checked(chapter, piece := edited(chapter, edits, tmp_path), name)

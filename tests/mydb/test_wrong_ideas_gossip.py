@@ -8,7 +8,6 @@ import pytest
 
 from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.mydb.step import mydb
-from tests.helpers.seeds import sample
 from tests.mydb.stuck import first_failure, replaced
 
 pytestmark = pytest.mark.long
@@ -37,8 +36,8 @@ WRONG = [
 ]
 
 
-@pytest.mark.sweep
-@pytest.mark.parametrize(("milestone", "edits"), sample(WRONG, 3))
+@pytest.mark.corpus
+@pytest.mark.parametrize(("milestone", "edits"), WRONG)
 def test_wrong_idea_first_fails_at_its_milestone(milestone, edits, tmp_path):
     assert first_failure(7, replaced(solution_text(7), edits), tmp_path) == milestone
 

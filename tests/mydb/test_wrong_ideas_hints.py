@@ -5,7 +5,6 @@ import pytest
 from kvlab.course.engine.run_checks import run_checks
 from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.mydb.step import mydb
-from tests.helpers.seeds import sample
 from tests.mydb.paper_hints import REPAIRS_ONLY_REPLICAS, TABLE, paper_text
 from tests.mydb.stuck import first_failure, replaced
 
@@ -54,20 +53,20 @@ def checks_of(step, text, folder, only=None):
     return [*run_checks(mydb(step), piece, only=only)]
 
 
-@pytest.mark.sweep
-@pytest.mark.parametrize(("milestone", "edits"), sample(IN_STORE, 3))
+@pytest.mark.corpus
+@pytest.mark.parametrize(("milestone", "edits"), IN_STORE)
 def test_wrong_idea_with_hints_in_store(milestone, edits, tmp_path):
     assert first_failure(8, replaced(solution_text(8), edits), tmp_path) == milestone
 
 
-@pytest.mark.sweep
-@pytest.mark.parametrize(("milestone", "edits"), sample(IN_A_TABLE, 3))
+@pytest.mark.corpus
+@pytest.mark.parametrize(("milestone", "edits"), IN_A_TABLE)
 def test_wrong_idea_with_hints_in_a_table(milestone, edits, tmp_path):
     assert first_failure(8, replaced(paper_text(8), edits), tmp_path) == milestone
 
 
-@pytest.mark.sweep
-@pytest.mark.parametrize("step", sample([8, 9, 10], 3))
+@pytest.mark.corpus
+@pytest.mark.parametrize("step", [8, 9, 10])
 def test_hints_of_the_paper_pass_all_checks(step, tmp_path):
     checks = checks_of(step, paper_text(step), tmp_path)
     assert [(one.milestone, one.failure.got) for one in checks if not one.passed] == []

@@ -8,7 +8,6 @@ from kvlab.course.engine.run_checks import PartRunner
 from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.mydb.step import mydb
 from kvlab.script.parse import parse
-from tests.helpers.seeds import sample
 from tests.mydb.stuck import first_failure, replaced
 
 pytestmark = pytest.mark.long
@@ -71,8 +70,8 @@ def result(milestone, text, folder):
     )
 
 
-@pytest.mark.sweep
-@pytest.mark.parametrize(("milestone", "edits"), sample(WRONG, 3))
+@pytest.mark.corpus
+@pytest.mark.parametrize(("milestone", "edits"), WRONG)
 def test_wrong_idea_first_fails_at_its_milestone(milestone, edits, tmp_path):
     assert first_failure(9, replaced(solution_text(9), edits), tmp_path) == milestone
 
@@ -81,17 +80,15 @@ def test_four_buckets_miss_only_the_optional_milestone(tmp_path):
     assert first_failure(9, tree(4, 1) + PULLS, tmp_path) == OPTIONAL
 
 
-@pytest.mark.sweep
-@pytest.mark.parametrize(
-    ("children", "levels"), sample([(32, 1), (4, 1), (256, 1), (16, 3), (2, 8), (4, 4)], 3)
-)
+@pytest.mark.corpus
+@pytest.mark.parametrize(("children", "levels"), [(32, 1), (4, 1), (256, 1), (16, 3), (2, 8), (4, 4)])
 def test_only_several_levels_meet_the_optional_milestone(children, levels, tmp_path):
     check = result(OPTIONAL, tree(children, levels), tmp_path)
     assert (check.passed, len(check.measurement.bars)) == ((True, 3) if levels > 1 else (False, 1))
 
 
-@pytest.mark.sweep
-@pytest.mark.parametrize("form", sample(["{}.hex()", "{}", "base64.b64encode({}).decode()"], 3))
+@pytest.mark.corpus
+@pytest.mark.parametrize("form", ["{}.hex()", "{}", "base64.b64encode({}).decode()"])
 @pytest.mark.parametrize(("children", "levels"), [(64, 1), (16, 2)])
 def test_form_of_a_hash_makes_no_difference(form, children, levels, tmp_path):
     edits = {

@@ -14,7 +14,7 @@ from kvlab.course.projects.project_file import CheckKind
 from kvlab.course.verdict import CheckOutcome, Verdict
 from kvlab.design.examples import EXAMPLES, example
 from kvlab.usercode.load_file import PieceError
-from tests.helpers.seeds import FIRST, each_seed, sample
+from tests.helpers.seeds import each_seed
 from tests.projects.designs import HALF, LAZY, RIGHT, design
 from tests.projects.grading import graded
 
@@ -67,13 +67,10 @@ def grade(project: str, piece: Path, seed: int) -> Verdict:
 
 
 @each_seed(2)
-@pytest.mark.parametrize(
-    ("project", "node", "is_random"),  # both kinds of checks in one case would take minutes
-    [(project, node, False) for project, node in sample(pairs(RIGHT), 2)]
-    + [(project, node, True) for project, node in pairs(RIGHT) if FIRST or node == RIGHT[project][0]],
-)
+@pytest.mark.corpus(chapter="project")
+@pytest.mark.parametrize("is_random", [False, True])  # both kinds of checks in one case would take minutes
+@pytest.mark.parametrize(("project", "node"), pairs(RIGHT))
 def test_right_node_gets_all_points(project: str, node: str, is_random: bool, seed: int) -> None:
-    """Each commit tries some of the right nodes, and the sweep all."""
     names = [check.name for check in find(project).checks if (check.trial is CheckKind.RANDOM) == is_random]
     checks = run_checks(find(project), design(node), seed, only=names, shrinks=False)
     assert [check.name for check in checks if check.passed] == names
@@ -87,7 +84,8 @@ def test_half_right_node_gets_between_one_and_two_thirds(project: str, node: str
 
 
 @each_seed(3)
-@pytest.mark.parametrize("node", sample(OTHERS, 2))
+@pytest.mark.corpus(chapter="project")
+@pytest.mark.parametrize("node", OTHERS)
 @pytest.mark.parametrize("project", our_projects())
 def test_each_lazy_node_and_each_example_fails_at_its_check(project: str, node: str, seed: int) -> None:
     expected = dict(zip(our_projects(), FAILS_FIRST[node], strict=True))[project]

@@ -8,7 +8,6 @@ from kvlab.course.catalog import find_exercise
 from kvlab.course.mydb.registry import MYDB_STEPS
 from kvlab.course.runner.child_process import check_piece
 from kvlab.course.runner.job import CheckOptions
-from kvlab.system import OS
 from tests.helpers.seeds import sample
 from tests.mydb.edits import WRONG, edited
 
@@ -25,8 +24,8 @@ def test_our_solution_passes(key):
     assert check_piece(exercise, exercise.solution_file).passed
 
 
-@pytest.mark.sweep
-@pytest.mark.parametrize(("chapter", "check"), sample(WRONG_FILES, one_in=4 if OS.is_windows else 1))
+@pytest.mark.corpus
+@pytest.mark.parametrize(("chapter", "check"), WRONG_FILES)
 def test_wrong_file_with_crlf_fails_in_the_same_run(chapter, check, tmp_path, golden):
     """The failure's text and scenario show each random choice of the run that was found and shrunk."""
     file = edited(chapter, WRONG[chapter, check][0], tmp_path)

@@ -15,7 +15,7 @@ from kvlab.lab.game.level_navigation import Levels
 from kvlab.lab.game.own_code import OwnFiles
 from kvlab.lab.game.screen import GameApp
 from tests.cases.repairs import RIGHT, repaired
-from tests.helpers.seeds import each_seed, sample
+from tests.helpers.seeds import each_seed
 from tests.lab.game.layout import SMALLEST, busiest, check_whole, clickable, draw, guided
 from tests.lab.game.playing import digits, opened, random_views
 from tests.lab.pilot import click_on, lab, shows, sim, text, until
@@ -39,7 +39,8 @@ def pointed_row(view, size, theme=None):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("case", sample(our_cases(), 3))
+@pytest.mark.corpus
+@pytest.mark.parametrize("case", our_cases())
 @each_seed(4)
 def test_nothing_is_cut_and_the_line_that_has_run_is_on_the_screen(case, seed):
     views = [*guided(case), *random_views(case, seed)]

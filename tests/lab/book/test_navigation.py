@@ -20,7 +20,6 @@ from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.game.screen import GameScreen
 from kvlab.lab.progress.reader_progress import Reader
 from tests.cases.repairs import RIGHT, repaired
-from tests.helpers.seeds import sample
 from tests.lab.game.playing import digits
 from tests.lab.pilot import click_on, lab, shows, sim, text, until
 
@@ -166,8 +165,8 @@ def test_first_start_leads_through_chapter_1_with_few_words_of_our_own():
 
 
 @pytest.mark.processes
-@pytest.mark.sweep
-@pytest.mark.parametrize("number", sample(list(chapters())[1:], 4))
+@pytest.mark.corpus
+@pytest.mark.parametrize("number", list(chapters())[1:])
 def test_each_later_chapter_leads_through_its_steps_to_the_next_one(number, tmp_path, monkeypatch):
     monkeypatch.chdir((mine := workspace.begin(tmp_path / "kv")).folder)
     mine.choose_track(Track.PIECES)  # their checks are quick

@@ -26,7 +26,6 @@ from kvlab.script.parse import Scenario, parse, parse_line
 from kvlab.script.run import config_of
 from kvlab.world.process.supervisor import ProcessWorld
 from kvlab.world.sim import SimWorld
-from tests.helpers.seeds import sample
 from tests.helpers.worlds import next_ports
 from tests.lab.pilot import ended, lines_done, shows, text, type_line, until, view_in
 
@@ -533,9 +532,9 @@ class Slowly(Talk):
             await asyncio.sleep(0)
 
 
-@pytest.mark.sweep
+@pytest.mark.corpus
 @pytest.mark.parametrize(
-    "path", sample(sorted(Path("chapters").glob("*/demo.scenario")), 3), ids=lambda path: path.parent.name
+    "path", sorted(Path("chapters").glob("*/demo.scenario")), ids=lambda path: path.parent.name
 )
 def test_every_demo_still_works_with_its_pauses(path: Path) -> None:
     def fast(scenario: Scenario) -> WorldDriver[Any]:

@@ -11,7 +11,7 @@ from kvlab.course.mydb.registry import LOAD
 from kvlab.course.mydb.step import mydb, mydb_step
 from kvlab.course.mydb.task import EARLIER
 from kvlab.design.examples import example
-from tests.helpers.seeds import each_seed, sample
+from tests.helpers.seeds import each_seed
 from tests.mydb.edits import edited
 from tests.mydb.overload.answers import RIGHT, WRONG
 from tests.mydb.stuck import first_failure, scripted
@@ -26,14 +26,16 @@ def stuck_at(edits, folder):
 
 
 @each_seed(10, fixed=(1,))
-@pytest.mark.parametrize("name", sample(RIGHT, 4))
+@pytest.mark.corpus
+@pytest.mark.parametrize("name", RIGHT)
 def test_sound_answer_passes_whenever_its_customers_come(name, seed, tmp_path, monkeypatch):
     monkeypatch.setattr(run_checks, "FIXED_SEED", seed)
     assert stuck_at(RIGHT[name], tmp_path) is None
 
 
 @each_seed(10, fixed=(1,))
-@pytest.mark.parametrize("path", sample(STUDENTS, 3), ids=lambda path: path.stem)
+@pytest.mark.corpus
+@pytest.mark.parametrize("path", STUDENTS, ids=lambda path: path.stem)
 def test_file_in_another_style_passes_whenever_its_customers_come(path, seed, tmp_path, monkeypatch):
     monkeypatch.setattr(run_checks, "FIXED_SEED", seed)
     assert first_failure(STEP, path.read_text(encoding="utf-8"), tmp_path) is None
@@ -53,8 +55,8 @@ def test_our_delete_of_an_offer_finds_more_than_the_cache_has():
         assert not cluster.get("offer:1", via="n2").values
 
 
-@pytest.mark.sweep
-@pytest.mark.parametrize("name", sample(WRONG, 3))
+@pytest.mark.corpus
+@pytest.mark.parametrize("name", WRONG)
 def test_wrong_answer_stops_at_the_milestone_about_its_mistake(name, tmp_path):
     assert stuck_at(WRONG[name].edits, tmp_path) == WRONG[name].milestone
 
