@@ -14,6 +14,7 @@ MOVES = tomllib.loads((FOLDER / "last_hints.toml").read_text(encoding="utf-8"))
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize("name", builtin_levels.ALL)
 def test_last_hint_wins_word_for_word(name):
     level, steps = builtin_levels.level(name), MOVES[name]

@@ -31,6 +31,7 @@ def text_of(code, number):
 
 
 @pytest.mark.long
+@pytest.mark.corpus(chapter="case")
 @each_case
 def test_solution_wins_with_its_last_move(case):
     game = solved(level(case))
@@ -39,6 +40,7 @@ def test_solution_wins_with_its_last_move(case):
 
 
 @pytest.mark.long
+@pytest.mark.corpus(chapter="case")
 @each_case
 @each_seed(10)
 def test_no_random_game_wins_against_a_repair(case, seed, tmp_path):
@@ -50,6 +52,7 @@ def test_no_random_game_wins_against_a_repair(case, seed, tmp_path):
 
 
 @pytest.mark.long
+@pytest.mark.corpus(chapter="case")
 @each_case
 @each_seed(10)
 def test_random_games_show_what_is_true_and_their_files_get_the_same_verdict(case, seed):
@@ -59,6 +62,7 @@ def test_random_games_show_what_is_true_and_their_files_get_the_same_verdict(cas
 
 
 @pytest.mark.long
+@pytest.mark.corpus(chapter="case")
 @each_case
 def test_some_random_games_are_lost(case):
     assert not all(random_game(level(case), seed).position.won for seed in range(30))

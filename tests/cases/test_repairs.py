@@ -27,6 +27,7 @@ def first_failure(case, edits, seed, folder, *, shrinks=False):
 
 
 @pytest.mark.long
+@pytest.mark.corpus(chapter="case")
 @each_seed(5)
 @pytest.mark.parametrize("case", CASES)
 def test_starter_works_on_a_good_day_and_fails_in_the_attack(case, seed, tmp_path):
@@ -91,6 +92,7 @@ def test_failure_after_a_day_of_waiting_is_explained(tmp_path):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize("case", CASES)
 def test_casts_pass_the_proofreading_that_a_teachers_copy_gets(case):
     assert find(CASES[case].path).casts == CASES[case].casts != ()

@@ -26,6 +26,7 @@ def win(key):
     return solved(level_of(find_exercise(key))).scenario()
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("case", our_cases())
 def test_break_judges_a_win_on_the_starter_and_runs_no_other_code(case, mine):
     mine.piece(find_exercise(case)).write_text("open('ran', 'w').close()")

@@ -111,6 +111,7 @@ def test_handout_without_the_cures_file_only_tells_of_the_cure():
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     "key", [name for name in builtin_levels.ALL if not builtin_levels.level(name).may.look]
 )

@@ -60,6 +60,7 @@ def test_figures_have_the_model_of_the_exercise():
     assert f"busy for {SERVICE_MS} ms. A customer leaves after {PATIENCE_MS} ms" in PAGE
 
 
+@pytest.mark.corpus
 def test_run_confirms_the_estimate_of_servers():
     read_ms = 7 * SERVICE_MS
     work_s = 500 * read_ms / 1000
@@ -74,6 +75,7 @@ def test_run_confirms_the_estimate_of_servers():
     assert f"Thirty servers are only {busy(thirty)} busy" in PAGE
 
 
+@pytest.mark.corpus
 def test_hot_key_fills_its_three_replicas_first_and_then_all_thirty_servers():
     hot_rate = 500 * LOADS["enough_servers"].switch.hot // 100
     assert f"{hot_rate} x {SERVICE_MS} ms = {hot_rate * SERVICE_MS / 1000} s" in PAGE
@@ -82,6 +84,7 @@ def test_hot_key_fills_its_three_replicas_first_and_then_all_thirty_servers():
     assert seen[4].served_share < 0.01
 
 
+@pytest.mark.corpus
 def test_cache_lets_fifteen_servers_serve_the_offer():
     frame = last("enough_servers", "15", True, file=SOLUTION)
     assert frame.offered == pytest.approx(500, rel=0.1)
@@ -89,6 +92,7 @@ def test_cache_lets_fifteen_servers_serve_the_offer():
     assert "fifteen servers then serve over 90%" in PAGE
 
 
+@pytest.mark.corpus
 def test_twice_the_load_has_goodput_only_with_shedding():
     assert last("twice_the_load", "200/s").served_share == 1
     assert 200 < last("twice_the_load", "200/s", rate=250).served < 250, "about 250 is the limit"
@@ -98,12 +102,14 @@ def test_twice_the_load_has_goodput_only_with_shedding():
     assert last("twice_the_load", "500/s, shed", file=solution_with(NO_SHEDDING)).served == 0
 
 
+@pytest.mark.corpus
 def test_shop_is_back_six_seconds_after_the_rush_without_retries():
     seen = frames("stays_down", "0")
     assert (seen[6].served, seen[9].served_share) == (0, 1)  # the rush ends at second 2
     assert seen[7].served_share < 0.5 < seen[8].served_share
 
 
+@pytest.mark.corpus
 def test_retries_keep_the_shop_down_for_half_a_minute():
     seen = frames("stays_down", "2", test_ms=32_000)
     assert seen[1].served_share == 1
@@ -111,11 +117,13 @@ def test_retries_keep_the_shop_down_for_half_a_minute():
     assert sum(one.queued for one in seen[32].servers) > 0.9 * sum(one.queued for one in seen[10].servers)
 
 
+@pytest.mark.corpus
 def test_shedding_brings_the_shop_back_within_a_second():
     assert frames("stays_down", "2, shed")[4].served_share == 1
     assert last("stays_down", "2, shed", file=solution_with(NO_SHEDDING)).served == 0
 
 
+@pytest.mark.corpus
 def test_asking_two_saves_work_and_costs_tail_latency():
     three, two = (last("one_slow_server", label) for label in ("three", "two"))
     slow_three, slow_two, hedged = (last("one_slow_server", one, True) for one in ("three", "two", "hedged"))
@@ -127,6 +135,7 @@ def test_asking_two_saves_work_and_costs_tail_latency():
     assert busy(last("one_slow_server", "hedged")) == busy(two)
 
 
+@pytest.mark.corpus
 def test_hedges_cause_a_collapse_only_without_a_budget_and_without_shedding():
     shares = [last("too_many_hedges", label).served_share for label in ("none", "no limit", "a budget")]
     assert shares == [1, 0, 1]
@@ -137,6 +146,7 @@ def test_hedges_cause_a_collapse_only_without_a_budget_and_without_shedding():
     assert 0.75 < unlimited.served_share < limited.served_share
 
 
+@pytest.mark.corpus
 def test_readmes_chart_is_that_of_todays_run():
     recorded = (ROOT / f"docs/live/figures/recordings/{rush_chart.NAME}.json").read_bytes()
     assert json.loads(recorded) == rush_chart.recording(), "run `make generated-stills`"

@@ -72,6 +72,7 @@ def test_the_board_shows_what_the_step_is_about_as_the_picture_does(stage: int, 
 
 @pytest.mark.long
 @pytest.mark.sweep
+@pytest.mark.corpus(chapter="stage")
 @pytest.mark.parametrize("stage", PLAYED)
 def test_a_demo_passes_in_the_simulator(stage: int | str) -> None:
     for script in scripts_of(stage):
@@ -92,6 +93,7 @@ def test_a_demo_says_when_a_request_needs_fewer_replicas_than_usual(stage: int) 
 
 
 @pytest.mark.processes
+@pytest.mark.corpus
 @pytest.mark.parametrize("some", [STAGES[first::3] for first in range(3)])
 def test_the_demos_pass_on_real_processes(some: list[int]) -> None:
     scripts = {f"stage {stage}, script {i}": one for stage in some for i, one in enumerate(scripts_of(stage))}
@@ -114,6 +116,7 @@ async def failure(script: Scenario, world: World) -> str:
 
 @pytest.mark.long
 @pytest.mark.sweep
+@pytest.mark.corpus(chapter="stage")
 @pytest.mark.parametrize("stage", PLAYED)
 def test_a_demo_passes_if_you_talk_between_the_steps(stage: int | str) -> None:
     for script in scripts_of(stage):
@@ -181,6 +184,7 @@ def test_the_footer_of_a_demo_is_one_row_in_the_smallest_window() -> None:
 
 @pytest.mark.long
 @pytest.mark.sweep
+@pytest.mark.corpus(chapter="stage")
 @pytest.mark.parametrize("stage", PLAYED)
 def test_the_page_of_a_demo_has_all_texts_in_their_order(stage: int | str) -> None:
     shown = "\n".join(demo_page(stage))

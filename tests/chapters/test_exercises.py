@@ -37,6 +37,7 @@ def predictions(number: int) -> list[Answered]:
 
 
 @pytest.mark.long
+@pytest.mark.corpus(chapter="number")
 @pytest.mark.parametrize("number", CHAPTERS)
 def test_each_of_five_questions_has_one_right_choice(number: int) -> None:
     found = predictions(number)
@@ -48,6 +49,7 @@ def test_each_of_five_questions_has_one_right_choice(number: int) -> None:
     assert len({answered.right for answered in found}) > 1, "the right choice is always at the same place"
 
 
+@pytest.mark.corpus(chapter="number")
 @pytest.mark.parametrize("number", CHAPTERS)
 @pytest.mark.long
 def test_answered_questions_can_be_seen_again_with_what_the_run_answered(number: int) -> None:
@@ -91,6 +93,7 @@ def test_a_number_that_fits_two_choices_is_found() -> None:
 
 
 @pytest.mark.long
+@pytest.mark.corpus(chapter="number")
 @pytest.mark.parametrize("number", CHAPTERS)
 def test_the_promise_holds_in_the_starter_and_can_be_broken(number: int) -> None:
     chapter = CHAPTERS[number]
@@ -179,6 +182,7 @@ def site(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Exercises:
 
 
 @pytest.mark.long
+@pytest.mark.corpus(chapter="number")
 @pytest.mark.parametrize("number", CHAPTERS)
 def test_slider_of_each_guess_has_the_answer(number: int, site: Exercises) -> None:
     curve = site.measure(number)["curve"]
@@ -193,6 +197,7 @@ def test_experiment_fits_on_a_phone(site: Exercises) -> None:
     assert all(len(line) <= 38 for line in lines[:plot])
 
 
+@pytest.mark.corpus(chapter="number")
 @pytest.mark.parametrize("number", CHAPTERS)
 @pytest.mark.long
 def test_each_experiment_has_a_table_a_plot_and_a_csv_file(number: int) -> None:
@@ -229,6 +234,7 @@ def test_each_chapter_has_at_least_three_hints(number: int) -> None:
 
 
 @pytest.mark.processes
+@pytest.mark.corpus
 @pytest.mark.parametrize("piece", sorted(OTHER_STYLES.glob("*.py")), ids=lambda piece: piece.name)
 def test_right_piece_in_another_style_passes_all_checks(piece: Path) -> None:
     """These were written from the starter alone. So a check that fails one asks for more than it promises."""

@@ -162,6 +162,7 @@ def marks_of(command: str) -> list[pytest.MarkDecorator]:
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     ("page", "command", "told"),
     [

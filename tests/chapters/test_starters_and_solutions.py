@@ -35,6 +35,7 @@ INHERITING = (1, 2, 5, 7, 8, 9)
 
 
 @pytest.mark.processes
+@pytest.mark.corpus(chapter="number")
 @pytest.mark.parametrize("number", CHAPTERS)
 def test_solution_passes_and_each_check_of_the_starter_says_what_to_write(
     number: int, tmp_path: Path
@@ -55,6 +56,7 @@ def test_solution_passes_and_each_check_of_the_starter_says_what_to_write(
 
 
 @pytest.mark.processes
+@pytest.mark.corpus(chapter="number")
 @pytest.mark.parametrize("number", CHAPTERS)
 def test_each_wrong_answer_is_caught_and_shown(number: int) -> None:
     """Pasted into Python, its calls give what the failure says: `got` with it, and `expected` with ours."""
@@ -84,6 +86,7 @@ def test_each_wrong_answer_is_caught_and_shown(number: int) -> None:
 
 
 @pytest.mark.long
+@pytest.mark.corpus(chapter="number")
 @pytest.mark.parametrize("number", CHAPTERS)
 def test_answer_without_the_main_idea_gets_less_than_half_of_the_points(number: int) -> None:
     chapter = CHAPTERS[number]
@@ -105,6 +108,7 @@ def test_answer_without_the_main_idea_gets_less_than_half_of_the_points(number: 
 
 
 @pytest.mark.long
+@pytest.mark.corpus(chapter="number")
 @pytest.mark.parametrize("number", CHAPTERS)
 def test_each_wrong_answer_names_a_check_that_is_about_its_mistake(number: int) -> None:
     """Any other check would pass at its second try."""

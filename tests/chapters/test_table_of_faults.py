@@ -75,18 +75,21 @@ def test_each_note_has_a_scenario_and_each_scenario_a_note():
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize(("row", "note"), CASES)
 def test_what_the_note_says_goes_wrong(row, note):
     assert_goes_wrong(row, note)
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize(("row", "note"), [case for case in CASES if case.values[0].fixed_in])
 def test_the_stage_that_it_names_fixes_that(row, note):
     assert_is_fixed(row, note)
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize(("row", "note"), [case for case in CASES if "seed=" not in case.values[1].settings])
 @each_seed(5, fixed=(2,))
 def test_the_note_is_no_luck_of_one_seed(row, note, seed):

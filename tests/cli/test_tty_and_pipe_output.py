@@ -61,6 +61,7 @@ def folder(tmp_path: Path) -> Path:
 
 
 @pytest.mark.processes
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     "words",
     [

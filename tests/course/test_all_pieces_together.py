@@ -59,11 +59,13 @@ def fuzzed(*arguments: str) -> str:
     return CliRunner().invoke(fuzz_command, [*arguments, "--mine"]).output
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("stage", range(3, 10))
 def test_whole_store_survives_the_fuzzer(stage: int, mine: Workspace) -> None:
     assert "2 of 2 seeds: 2 ok" in fuzzed(str(stage), "--seeds", "2")
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     ("number", "old"),
     [
@@ -84,6 +86,7 @@ def test_mistake_in_an_earlier_piece_is_found_and_named(number: int, old: str, m
     assert f"{CHAPTERS[number].piece}, line {line}: ZeroDivisionError" in " ".join(said.split())
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     ("number", "function", "yours"),
     [
@@ -136,6 +139,7 @@ def test_ring_without_what_only_later_stages_need_works_there_too(mine: Workspac
     assert "2 of 2 seeds: 2 ok" in fuzzed("9", "--seeds", "2")
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     ("number", "wrong", "stage", "seed"),
     [

@@ -164,6 +164,7 @@ def test_check_leaves_no_files_behind(tmp_path: Path, monkeypatch: pytest.Monkey
 
 
 @pytest.mark.processes
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     ("chapter", "wrong", "check"),
     [

@@ -36,6 +36,7 @@ NO_ZERO = "self.differed.append(len(differ))", "self.differed += [len(differ)] i
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     ("number", "changes", "checks"),
     [
@@ -65,6 +66,7 @@ def test_a_mistake_fails_only_checks_that_are_about_it(number, changes, checks, 
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     ("old", "new", "rules"),
     [

@@ -125,6 +125,7 @@ def test_editor_opens_the_function_that_failed(number, old, new, check, opens, f
     assert opens in failure_with(number, old, new, check)[1]
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("number", chapters())
 def test_file_lesson_tips_and_first_check_agree_on_where_to_start(number):
     of = chapter(number)

@@ -50,6 +50,7 @@ def assert_comments_only_move_lines(of, piece, monkeypatch, **options):
 
 @pytest.mark.long
 @pytest.mark.sweep
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     ("step", "edits"), [(1, {}), (1, {"self.disk": "self.disc"}), *sample(EACH_CHECK, one_in=19)]
 )

@@ -42,6 +42,7 @@ def mine(tmp_path: Path) -> Workspace:
 
 
 @pytest.mark.processes
+@pytest.mark.corpus
 @pytest.mark.parametrize("number", CHAPTERS)
 def test_piece_of_each_chapter_runs_in_the_lab_on_real_processes(number: int, mine: Workspace) -> None:
     """First with the starter, which must fail, to prove that the piece is really used."""

@@ -71,6 +71,7 @@ def said_in(cluster, request):
     return json.loads(cluster.get("said").value)
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("world", ["sim", "process"])
 @pytest.mark.parametrize("name", PROGRAMS)
 def test_a_program_says_the_same_as_on_asyncio(clusters, world, name):

@@ -26,6 +26,7 @@ def said_about(path):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     ("body", "advice"),
     [

@@ -60,6 +60,7 @@ VALUES = [
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize(("top", "value"), named(VALUES))
 def test_a_value_travels_and_survives_a_kill(start, capsys, world, top, value):
     body = f"""
@@ -146,6 +147,7 @@ FILES = [
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize(("top", "more", "put"), named(FILES))
 def test_a_file_runs(start, capsys, world, top, more, put):
     body = f"{more}\n{KEEP}\nasync def put(self, key, value):\n{indent(put, '    ')}"

@@ -40,6 +40,7 @@ def test_step_fits_80_columns_and_gets_no_warning(name):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @each_seed(10)
 @pytest.mark.parametrize("day", DAYS)
 def test_day_fails_before_its_step_and_passes_after_it(day, seed):
@@ -48,6 +49,7 @@ def test_day_fails_before_its_step_and_passes_after_it(day, seed):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @each_seed(5)
 @pytest.mark.parametrize("step", DAYS[1:])
 def test_step_still_passes_all_earlier_days(step, seed):
@@ -55,6 +57,7 @@ def test_step_still_passes_all_earlier_days(step, seed):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @each_seed(2, fixed=())
 @pytest.mark.parametrize("name", STEPS)
 def test_step_keeps_its_own_promises(name, seed):

@@ -54,12 +54,14 @@ def test_each_idea_has_a_planted_mistake():
     assert [*dict.fromkeys(name.partition(":")[0] for name in MISTAKES)] == IDEAS
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("name", [name for name, mistake in MISTAKES.items() if mistake.day])
 def test_day_catches_the_mistake(name, tmp_path):
     assert failure_of(MISTAKES[name].day, MISTAKES[name].planted(tmp_path)) is not None
 
 
 @pytest.mark.sweep
+@pytest.mark.corpus
 @pytest.mark.skipif(not FIRST, reason="each search takes a quarter of a minute")
 @pytest.mark.parametrize(
     "name", [name for name in MISTAKES if name.startswith(("clocks", "trees")) or not MISTAKES[name].day]

@@ -110,17 +110,20 @@ def test_every_sentence_about_a_wrong_solution_of_a_project_is_true(project, nam
     assert_true(project, design(name), name, only)
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("starter", STARTERS, ids=lambda path: path.stem)
 def test_every_sentence_about_the_attack_on_a_case_is_true(starter):
     assert_true(STARTERS[starter], starter, starter.stem, "survives_the_attack")
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("mistake", ONE_MISTAKE, ids=lambda of: f"{of[1]}-{of[4]}")
 def test_every_sentence_about_a_solution_with_one_mistake_is_true(mistake, tmp_path):
     project, name, old, new, only, _ = mistake
     assert_true(project, changed(tmp_path, name, old, new), name, only)
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("mistake", INTERRUPTED, ids=lambda of: f"{of[1]}-{of[4].name}")
 def test_every_sentence_about_an_interrupted_solution_is_true(mistake, tmp_path):
     project, name, old, new, trial = mistake

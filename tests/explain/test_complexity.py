@@ -55,6 +55,7 @@ def lines_run_by(function):
     return count
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("shape", SHAPES)
 def test_each_forty_more_keys_add_the_same_work(scenario_of, monkeypatch, shape):
     line, each_key = SHAPES[shape]

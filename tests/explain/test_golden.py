@@ -11,6 +11,7 @@ from tests.explain.small import explain
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize("case", CASES)
 def test_small_run_gets_its_story_and_that_is_true(case, scenario_of, golden):
     methods, lines = CASES[case]

@@ -30,6 +30,7 @@ def config_of(path, nodes=3):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize(("name", "nodes"), [("raft", 3), ("caspaxos", 3), ("vr", 5), ("dynamo", 3)])
 def test_a_played_run_is_a_scenario_in_which_clients_hear_the_same(name, nodes, monkeypatch):
     sessions, play = [], adversary.Adversary.play

@@ -27,6 +27,7 @@ FIRST_SEEDS = dict(zip(FOUND, (1, 1, 4, 6, 21, 1, 1, 5, 5, 8, 1, 5, 1, 1, 8, 1, 
 """What `python -m tests.pitfalls.leader` prints."""
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("mistake", FOUND)
 def test_each_classic_mistake_is_found_within_100_seeds(mistake) -> None:
     assert first_failure(mistake, [FIRST_SEEDS[mistake], *range(1, 101)])

@@ -60,6 +60,7 @@ def kvlab_fuzz(path: Path, *arguments: str):
 # -- what it finds -------------------------------------------------------------------------------
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("path", sorted(DESIGNS.glob("wrong/*.scenario")), ids=lambda path: path.stem)
 def test_a_saved_run_still_breaks_its_wrong_node(path) -> None:
     design_file(path)  # writes the file that the scenario names
@@ -73,6 +74,7 @@ async def _played(scenario, world):
         return await run_scenario(scenario, world)
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     "name", ["abd_awaits_after_comparing", "caspaxos_promise_in_memory", "chain_versions_in_memory"]
 )

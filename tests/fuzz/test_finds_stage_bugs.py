@@ -64,6 +64,7 @@ def test_the_table_of_claims_covers_every_stage_and_every_check() -> None:
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize("stage", [stage.number for stage in STAGES])
 @each_seed(50)
 def test_a_stage_keeps_its_claims(stage: int, seed) -> None:
@@ -89,6 +90,7 @@ def test_stage_9_loses_nothing_through_kills_pauses_partitions_loss_and_joins() 
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize(("stage", "seeds"), [(6, 16), (7, 4), (8, 3), (9, 3)])
 def test_a_stage_with_pruned_contexts_keeps_the_claims_that_allow_it(stage: int, seeds: int) -> None:
     """Without `no prune` in the table, this fails: stage 6 at seed 8, 7 at 4, 8 at 3, 9 at 2."""
@@ -116,6 +118,7 @@ def test_pruning_brings_back_replaced_or_deleted_values(guarantee: str, seed: in
         assert judged.kind is (Kind.HOLDS if prune is None else Kind.VIOLATED), judged.sentence
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     ("guarantee", "faults"),
     [("linearizable", None), ("convergence", []), ("no-lost-writes", [Fault.AMNESIA])],
@@ -186,6 +189,7 @@ def test_a_write_that_failed_but_was_stored_is_found_within_a_few_seeds() -> Non
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     ("fault", "stage", "seed", "broken"),
     [

@@ -84,6 +84,7 @@ def test_the_search_finds_a_bug_from_each_chapter(path):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize("mistake", OUTBOX_MISTAKES)
 def test_the_search_goes_beyond_the_numbers_of_a_repair(tmp_path, mistake):
     bad = first_failure(written(tmp_path, OUTBOX.replace(*OUTBOX_MISTAKES[mistake])))

@@ -293,6 +293,7 @@ def test_crash_opens_on_its_line(tmp_path):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     ("chapter", "edits"),
     [

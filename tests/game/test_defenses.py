@@ -35,6 +35,7 @@ def broken(name):
     }
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("name", ANSWERS)
 def test_only_the_known_answers_meet_each_goal(name):
     for boss, answers in zip(level(name).defense.rounds, ANSWERS[name], strict=True):
@@ -48,6 +49,7 @@ def test_only_five_chapters_have_a_defense():
     assert [name for name in FIRST if level(name).defense] == ["2", "4", "5", "7", "8"]
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("name", ANSWERS)
 def test_each_round_begins_with_a_setting_that_loses(name):
     before = [Configuration.first(level(name)).options]
@@ -56,6 +58,7 @@ def test_each_round_begins_with_a_setting_that_loses(name):
         before += answers
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("name", ANSWERS)
 def test_each_extra_power_beats_each_answer_in_a_few_moves(name):
     rounds = level(name).defense.rounds

@@ -30,6 +30,7 @@ def test_rule_is_two_sentences_at_most(name):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @each_seed(3, fixed=())  # the tests below try all moves that matter
 @pytest.mark.parametrize("name", [name for name in FIRST if name not in ("1", "2", "9")])
 def test_random_player_wins_one_game_in_ten_at_most(name, seed):

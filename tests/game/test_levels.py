@@ -23,6 +23,7 @@ def as_typed(name, game):
 
 
 @pytest.mark.long
+@pytest.mark.corpus(chapter="number")
 @each_level
 def test_solution_wins_with_its_last_move_and_also_as_a_file(number):
     game = solved(level(number))
@@ -31,12 +32,14 @@ def test_solution_wins_with_its_last_move_and_also_as_a_file(number):
 
 
 @pytest.mark.long
+@pytest.mark.corpus(chapter="number")
 @pytest.mark.parametrize("number", CURED)
 def test_with_the_cure_the_solution_no_longer_wins(number):
     assert with_cure(solved(level(number)), cure_of(number)).verdict.became in (Became.HELD, Became.ASTRAY)
 
 
 @pytest.mark.long
+@pytest.mark.corpus(chapter="number")
 @each_level
 def test_replay_on_the_same_cluster_still_wins(number):
     """So it's the cure that stops an attack, and not the way in which we play it again."""
@@ -67,6 +70,7 @@ def test_sentence_that_is_too_long_keeps_the_cards_changes_and_what_the_customer
 
 
 @pytest.mark.long
+@pytest.mark.corpus(chapter="number")
 @each_seed(20)
 @each_level
 def test_five_random_games_get_the_same_verdict_as_their_files(number, seed):
@@ -78,6 +82,7 @@ def test_five_random_games_get_the_same_verdict_as_their_files(number, seed):
 
 
 @pytest.mark.long
+@pytest.mark.corpus(chapter="number")
 @pytest.mark.parametrize("number", [name for name in OF_CHAPTERS if name != "9"])  # it would load six times
 def test_move_after_an_undo_leads_to_the_same_position(number):
     straight, game = solved(level(number)), Game(level(number))

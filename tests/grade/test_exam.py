@@ -26,6 +26,7 @@ pytestmark = pytest.mark.long
 CHAPTERS = loader.chapters()
 
 
+@pytest.mark.corpus(chapter="number")
 @pytest.mark.parametrize("number", CHAPTERS)
 def test_other_numbers_give_other_answers(number: int) -> None:
     """Each case is run. `fill` refuses a question that has no right choice, or more than one."""
@@ -39,6 +40,7 @@ def test_other_numbers_give_other_answers(number: int) -> None:
         assert not [one.text for one in found if re.search(r"\b(is|are) of\b", one.text)]
 
 
+@pytest.mark.corpus(chapter="number")
 @pytest.mark.parametrize("number", CHAPTERS)
 def test_questions_name_checks_of_the_piece_and_of_the_readers_database(number):
     every = generate.templates(CHAPTERS[number].file("exam.toml"))

@@ -209,6 +209,7 @@ def test_independent_file_is_right(chapter, student, tmp_path):
     assert all(check.passed for check in run_checks(mydb(chapter), piece, shrinks=False))
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("disguise", DISGUISES)
 def test_disguised_copy_matches_its_original(disguise):
     too_short = {one.authors[0].name for one in compared("mydb-3", RINGS).too_short}

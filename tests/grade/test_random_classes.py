@@ -142,6 +142,7 @@ def download(system, everyone, random):
     return dict(random.sample(list(files.items()), len(files))), last
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("system", PATHS)
 def test_each_file_is_with_its_student_or_is_a_question(system, tmp_path):
     questions = 0
@@ -224,6 +225,7 @@ def numbers(done, system):
     return found
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("system", ALONE)
 def test_no_number_of_a_student_depends_on_the_files_of_another(system, grade):
     random = Random(system)
@@ -240,6 +242,7 @@ def test_no_number_of_a_student_depends_on_the_files_of_another(system, grade):
             assert all(seen.setdefault((one, at), number) == number for at, number in enumerate(mine))
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("system", ALONE)
 def test_answer_holds_until_a_file_of_its_question_changes(system, grade):
     random = Random(system)
@@ -271,6 +274,7 @@ def test_folder_or_file_with_a_whole_name_or_an_id_is_that_students_whatever_lie
         )
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("system", ALONE)
 @pytest.mark.parametrize("cause", ["another list", "another chapter", "most are missing"])
 def test_one_cause_is_one_question_and_gives_no_file_to_import(cause, system, grade):

@@ -58,6 +58,7 @@ def printed(stage, presses):
     return " ".join(out.getvalue().split())
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("step", range(1, 11))
 def test_our_file_opens_on_its_picture_and_gets_through_its_bad_day(saved, step):
     with Reader(saved(step)) as reader:
@@ -100,6 +101,7 @@ def test_a_stopped_tour_names_the_server_and_the_check(saved):
     assert "--only repairs_again_and_again" in text
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     ("step", "edit", "broke"),
     [

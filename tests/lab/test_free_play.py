@@ -202,6 +202,7 @@ def test_a_request_whose_events_are_gone_is_not_replayed():
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize("stage", TOURS)
 def test_a_tour_never_asks_a_reader_who_only_follows_it(stage):
     with Reader(stage) as reader:

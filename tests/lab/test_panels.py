@@ -78,6 +78,7 @@ def test_o_goes_through_the_pictures_next_to_the_servers():
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize("stage", [stage.number for stage in STAGES])
 def test_each_stage_fits_the_smallest_window_with_panels(stage):
     with open_lab(stage, (160, 42)) as keys:

@@ -44,6 +44,7 @@ def missed(stage, said):
 
 
 @pytest.mark.long
+@pytest.mark.corpus(chapter="stage")
 @pytest.mark.parametrize("stage", [stage.number for stage in STAGES])
 def test_a_tour_makes_its_points_legibly_in_few_presses_and_then_ends(stage):
     with Proofreader(stage, **QUICK) as reader:
@@ -63,6 +64,7 @@ def test_a_tour_makes_its_points_legibly_in_few_presses_and_then_ends(stage):
 
 
 @pytest.mark.long
+@pytest.mark.corpus(chapter="stage")
 @pytest.mark.parametrize(
     ("stage", "settings"),
     [
@@ -107,6 +109,7 @@ def test_half_a_step_by_hand_leaves_the_other_half():
 
 
 @pytest.mark.long
+@pytest.mark.corpus(chapter="stage")
 @pytest.mark.parametrize("stage", TOURS)
 def test_a_reader_who_strays_is_led_back_and_sees_every_point(stage):
     random = Random(stage)

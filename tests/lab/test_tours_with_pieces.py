@@ -135,6 +135,7 @@ STEP_MS_MAX = 25_000
 
 @pytest.mark.long
 @pytest.mark.sweep
+@pytest.mark.corpus
 @pytest.mark.parametrize(("stage", "name"), ALL if FIRST else SAMPLE)
 def test_a_tour_stops_where_a_wrong_piece_changes_it(stage, name, tmp_path):
     steps = toured(stage, piece := wrong_piece(tmp_path, stage, name))
@@ -149,6 +150,7 @@ def test_a_tour_stops_where_a_wrong_piece_changes_it(stage, name, tmp_path):
 
 @pytest.mark.long
 @pytest.mark.sweep
+@pytest.mark.corpus
 @pytest.mark.parametrize("stage", chapters() if FIRST else [3, 6, 9])
 def test_a_tour_ends_with_a_right_piece_but_only_calls_our_code_fixed(stage):
     assert "found no mistake" in toured(stage, chapter(stage).file("solution.py"))[-1].text

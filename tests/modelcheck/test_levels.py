@@ -59,6 +59,7 @@ def assert_agrees_with_a_search_without_fingerprints(of):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @in_the_sweep(ALL, QUICK)
 def test_checker_wins_and_never_below_par(name):
     checker = attack(level(name), STATES_MAX.get(name, 10_000))

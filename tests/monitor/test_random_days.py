@@ -73,6 +73,7 @@ def assert_marks_are_true_and_complete(verdicts, session):
             assert getattr(verdict, "kind", "right") in kinds, str(read)
 
 
+@pytest.mark.corpus
 @each_seed(30)
 @pytest.mark.parametrize("stage", STAGES, ids=lambda stage: stage.name)
 def test_a_stage_breaks_no_promise_and_each_wrong_read_is_marked(stage, seed):
@@ -92,6 +93,7 @@ def test_values_that_repeat_add_no_mark(stage, seed):
     assert {one.request for one in anomalies(repeated)} <= {one.request for one in anomalies(unique)}
 
 
+@pytest.mark.corpus
 @each_seed(30)
 @pytest.mark.parametrize("step", range(1, 11))
 def test_our_file_of_a_chapter_breaks_no_promise(step, seed, tmp_path):
@@ -121,6 +123,7 @@ def unsure_line(random, number):
     return random.choices(list(lines), list(lines.values()))[0]
 
 
+@pytest.mark.corpus
 @each_seed(30, fixed=(1, 2, 3))
 @pytest.mark.parametrize(("stage", "r", "w"), [(5, 2, 2), (5, 1, 3), (5, 1, 2), (6, 1, 3), (6, 1, 2)])
 def test_among_unknown_writes_and_wrong_clocks_each_mark_is_there_and_has_its_cause(stage, r, w, seed):
@@ -142,6 +145,7 @@ def test_among_unknown_writes_and_wrong_clocks_each_mark_is_there_and_has_its_ca
         assert_marks_are_true_and_complete(verdicts, reader.run.session)
 
 
+@pytest.mark.corpus
 @each_seed(30, fixed=(1, 2, 3))
 @pytest.mark.parametrize("stage", [5, 6])
 def test_among_retries_no_read_that_goes_back_gets_a_check_mark(stage, seed):

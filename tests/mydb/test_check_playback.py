@@ -24,6 +24,7 @@ def bad_day(of, file):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize("chapter", range(1, 10))
 def test_bad_day_fails_on_the_file_before_and_ends_well_on_ours(chapter):
     of = find_exercise(f"mydb-{chapter}")

@@ -36,6 +36,7 @@ def exit_code_of(scenario, piece):
     return kvlab(f"run {file} --world sim").exit_code
 
 
+@pytest.mark.corpus
 @each_seed(2, fixed=(1,))
 @each_chapter
 def test_our_file_passes(chapter, seed):
@@ -70,6 +71,7 @@ def test_each_scripted_check_has_a_planted_mistake(chapter):
     assert names - {name for number, name in WRONG if number == chapter} <= {EARLIER}
 
 
+@pytest.mark.corpus
 @each_chapter
 def test_bad_day_fails_on_the_file_before_and_ends_well_on_ours(chapter, tmp_path):
     of, piece = mydb(chapter), edited(chapter, {}, tmp_path)
@@ -78,6 +80,7 @@ def test_bad_day_fails_on_the_file_before_and_ends_well_on_ours(chapter, tmp_pat
 
 
 @pytest.mark.sweep
+@pytest.mark.corpus
 @pytest.mark.parametrize("chapter", STEP_NUMBERS if FIRST else [4])
 def test_file_of_the_chapter_before_earns_no_points(chapter):
     verdict = DesignChecker(
@@ -116,11 +119,13 @@ def test_measured_check_has_its_number_whether_it_passes_or_not(edits, moved, pa
     assert (check.passed, check.has_a_run) == (passes, False)
 
 
+@pytest.mark.corpus
 def test_idle_traffic_stands_beside_that_of_our_tree():
     measurement = checked(9, mydb(9).solution_file, "is_quiet_when_replicas_agree").measurement
     assert measurement.ours == ("our tree", round(measurement.value, 1))
 
 
+@pytest.mark.corpus
 def test_flat_list_of_hashes_passes_but_shows_what_it_costs(tmp_path):
     check = checked(9, edited(9, FLAT_LIST, tmp_path), "is_quiet_when_replicas_agree")
     assert check.passed
@@ -128,6 +133,7 @@ def test_flat_list_of_hashes_passes_but_shows_what_it_costs(tmp_path):
     assert measurement_lines(check.measurement, 80)[-1][0].split()[:4] == ["our", "tree", "3.7", "kB"]
 
 
+@pytest.mark.corpus
 def test_sending_one_cart_after_another_fails_in_the_large_store(tmp_path):
     """Not in WRONG, because the report of its replay takes half a minute."""
     failure = checked(9, edited(9, {"": SWEEP}, tmp_path), "repairs_again_and_again").failure
@@ -135,6 +141,7 @@ def test_sending_one_cart_after_another_fails_in_the_large_store(tmp_path):
     assert "Among 250 carts, the repair took" in failure.why
 
 
+@pytest.mark.corpus
 def test_slow_code_loses_nothing_in_the_large_store(tmp_path, monkeypatch):
     """Its rounds are slow enough for that run, in which its steps run out."""
     stories, say = [], Run.say
@@ -147,6 +154,7 @@ def test_slow_code_loses_nothing_in_the_large_store(tmp_path, monkeypatch):
     assert stories[-1].startswith("The servers have 2000 carts")
 
 
+@pytest.mark.corpus
 def test_broken_earlier_promise_names_its_chapter(tmp_path):
     assert checked(4, edited(4, {"": MODULO}, tmp_path), EARLIER).failure.why.startswith("From chapter 3: ")
 

@@ -35,6 +35,7 @@ def names_in(file):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize("number", range(1, 10))
 def test_first_test_fails_on_the_starter_and_passes_on_our_solution(mine, number):
     of, file = mydb(number), opened(mine, number)

@@ -82,12 +82,14 @@ def test_a_pass_that_is_not_saved_yet_already_leads_to_the_attack_on_that_file(m
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 def test_the_card_knows_which_days_our_chapter_9_survives():
     days = passed_groups(mydb(9).solution_file)
     assert days == {"new disk": False, "sixth server": True, "delete": False}
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize(("name", "mistake"), [(name, one) for name in BY_CHECK for one in BY_CHECK[name]])
 def test_check_catches_the_mistake(name, mistake, tmp_path):
     piece = edited(GROWS.number, BY_CHECK[name][mistake], tmp_path)
@@ -96,6 +98,7 @@ def test_check_catches_the_mistake(name, mistake, tmp_path):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 def test_the_report_of_a_lost_empty_string_names_no_server_that_lacks_it(tmp_path):
     reuses_a_dot = {TOMBSTONE: f"{TOMBSTONE}\n        self.counts.clear()"}
     piece = edited(GROWS.number, reuses_a_dot, tmp_path)
@@ -106,6 +109,7 @@ def test_the_report_of_a_lost_empty_string_names_no_server_that_lacks_it(tmp_pat
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 def test_the_report_of_a_wrong_answer_of_delete_shows_its_line(tmp_path):
     piece = edited(GROWS.number, {"return bool(values)": "return True"}, tmp_path)
     (check,) = run_checks(GROWS, piece, only=["deletes_what_was_seen"])
@@ -115,6 +119,7 @@ def test_the_report_of_a_wrong_answer_of_delete_shows_its_line(tmp_path):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     ("mistake", "milestone"),
     [

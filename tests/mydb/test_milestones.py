@@ -48,6 +48,7 @@ def test_margins_of_the_source_count_the_milestones_of_the_task(step):
 
 
 @pytest.mark.long
+@pytest.mark.corpus(chapter="step")
 @each(PLACES)
 def test_milestone_is_small(step, number):
     milestone = mydb(step).milestones[number - 1]
@@ -63,6 +64,7 @@ def test_milestone_is_small(step, number):
 
 
 @pytest.mark.long
+@pytest.mark.corpus(chapter="step")
 @each(PLACES)
 def test_last_tip_has_the_lines_of_its_milestone_and_no_others(step, number):
     milestone = mydb(step).milestones[number - 1]
@@ -90,6 +92,7 @@ def functions_of(text):
 
 
 @pytest.mark.long
+@pytest.mark.corpus(chapter="step")
 @each(PLACES)
 def test_last_tip_shows_each_function_whole_and_each_helper_of_this_step_that_it_calls(step, number):
     tip = mydb(step).milestone_hints(mydb(step).milestones[number - 1].name)[-1].text
@@ -104,6 +107,7 @@ def test_last_tip_shows_each_function_whole_and_each_helper_of_this_step_that_it
 
 
 @pytest.mark.long
+@pytest.mark.corpus(chapter="step")
 @each(PLACES)
 def test_words_assume_none_of_our_names(step, number):
     milestone = mydb(step).milestones[number - 1]
@@ -138,6 +142,7 @@ def test_each_check_has_milestones_and_only_the_last_one_may_be_optional(step):
 
 @pytest.mark.long
 @pytest.mark.sweep
+@pytest.mark.corpus(chapter="step")
 @each([place for place in PLACES if needs_code(*place) and (FIRST or not is_finished(*place))])
 def test_our_file_passes_up_to_the_next_milestone_that_needs_code(step, number, tmp_path):
     of = mydb(step)
@@ -146,6 +151,7 @@ def test_our_file_passes_up_to_the_next_milestone_that_needs_code(step, number, 
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize("step", STEP_NUMBERS, ids="step{}.".format)
 def test_file_of_the_step_before_stops_at_the_first_milestone_that_needs_code(step, tmp_path):
     first = next(one.name for one in mydb(step).milestones if not one.lines)

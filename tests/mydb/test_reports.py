@@ -48,6 +48,7 @@ def report(check):
     return [line for line, _ in counterexample_lines(check, 80, ROWS)]
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("kind", SLIPS, ids=lambda kind: kind.__name__)
 def test_the_report_has_the_faulty_line(kind, tmp_path):
     chapter, name, right, wrong = SLIPS[kind]
@@ -59,6 +60,7 @@ def test_the_report_has_the_faulty_line(kind, tmp_path):
     assert max(map(len, rows)) <= 80
 
 
+@pytest.mark.corpus
 def test_a_request_that_the_reader_forgot_to_change_is_in_the_report(tmp_path):
     unchanged = "answers = await self.each(self.replicas(key), self.fetch, key, need=1)"
     assert unchanged in mydb(5).starter_text
@@ -68,6 +70,7 @@ def test_a_request_that_the_reader_forgot_to_change_is_in_the_report(tmp_path):
     assert any(unchanged in row for row in report(check))
 
 
+@pytest.mark.corpus
 def test_in_a_list_of_failures_the_check_stands_above_its_prints(tmp_path):
     check = checked(
         5, "reads_the_newest", {"max(answers.values())": "print(key) or min(answers.values())"}, tmp_path
@@ -83,12 +86,14 @@ def test_a_fault_stays_in_a_report_that_has_no_room_for_all_lines(rows, tmp_path
     assert any(" is killed." in row for row, _ in counterexample_lines(check, 80, rows))
 
 
+@pytest.mark.corpus
 def test_a_list_of_failures_names_the_check_that_has_found_a_broken_promise(tmp_path):
     check = checked(5, "survives_the_fuzzer", {"": FAILED_FOR_UNKNOWN}, tmp_path)
     lines = verdict_lines(MydbVerdict("mydb-5", "", "", 1, (check,)), "", Layout(whole=True, brief=True))
     assert f"Check: {check.rule}" in " ".join(line for line, _ in lines)
 
 
+@pytest.mark.corpus
 def test_a_wrong_eviction_shows_the_read_that_should_have_saved_the_cart(tmp_path):
     forgets = {"        if key in self.store:\n            self.use(key)\n": ""}
     found = checked(1, "evicts_the_least_recently_used", forgets, tmp_path).failure.counterexample
@@ -97,6 +102,7 @@ def test_a_wrong_eviction_shows_the_read_that_should_have_saved_the_cart(tmp_pat
     assert evicted in read.text
 
 
+@pytest.mark.corpus
 def test_a_wrong_eviction_begins_at_the_line_that_has_evicted(tmp_path):
     found = checked(
         1, "evicts_the_least_recently_used", {"pop(0)": "pop(1)"}, tmp_path
@@ -104,6 +110,7 @@ def test_a_wrong_eviction_begins_at_the_line_that_has_evicted(tmp_path):
     assert found.first_line.code == ("del self.store[order.pop(1)]",)
 
 
+@pytest.mark.corpus
 def test_too_few_carts_lead_to_an_eviction_before_the_last_write(tmp_path):
     early = (
         "if len(self.store) >= LIMIT:\n            del self.store[min(self.store)]\n        self.store[key] ="
@@ -116,6 +123,7 @@ def test_too_few_carts_lead_to_an_eviction_before_the_last_write(tmp_path):
     }
 
 
+@pytest.mark.corpus
 def test_a_value_that_a_line_removes_from_a_local_dict_leads_to_that_line(tmp_path):
     check = checked(6, "replaces_what_was_seen", {"kept.keys() - siblings.keys()": "[*kept]"}, tmp_path)
     assert max(ranks_in(check)[line] for line in ("del kept[dot]", "if has_seen(seen, dot):")) < MARKED_MAX
@@ -128,6 +136,7 @@ def test_a_copy_that_stays_leads_to_the_line_that_deleted_its_key_elsewhere(slip
     assert ranks_in(check)[slip] == 0
 
 
+@pytest.mark.corpus
 def test_a_value_that_was_written_twice_leads_to_the_write_that_the_node_has_missed(tmp_path):
     of, slip = mydb(9), "repr(self.store[key])"
     (piece := tmp_path / of.piece).write_text(solution_text(9, 2).replace("repr(siblings)", slip))
@@ -138,6 +147,7 @@ def test_a_value_that_was_written_twice_leads_to_the_write_that_the_node_has_mis
     assert any(slip in row for row in report(check))
 
 
+@pytest.mark.corpus
 def test_the_finale_begins_at_the_counter_that_a_new_disk_resets(tmp_path):
     of = mydb(10)
     (piece := tmp_path / of.piece).write_text(of.starter_text)
@@ -146,6 +156,7 @@ def test_the_finale_begins_at_the_counter_that_a_new_disk_resets(tmp_path):
     assert check.failure.counterexample.first_line.code[0].startswith("count = self.disk.get(")
 
 
+@pytest.mark.corpus
 def test_the_headline_and_the_story_have_the_same_wait(tmp_path):
     of = mydb(3)
     (piece := tmp_path / of.piece).write_text(solution_text(3).replace("self.store[key] = value", "pass"))
@@ -161,12 +172,14 @@ def ranks_in(check):
     return {line.code[0]: line.rank for call in check.failure.counterexample.calls for line in call.lines}
 
 
+@pytest.mark.corpus
 def test_a_server_that_doesnt_exist_is_blamed_on_the_return_that_names_it(tmp_path):
     check = checked(3, "names_an_owner", {"return self.walk(key)[:1]": "return ['n9']"}, tmp_path)
     assert check.failure.code == "return ['n9']"
     assert f"line {check.failure.line}:" in check.failure.counterexample.headline
 
 
+@pytest.mark.corpus
 def test_too_many_messages_lead_to_the_lines_that_send_them(tmp_path):
     check = checked(7, "sends_few_messages", {"self.random.sample(self.peers, 2)": "self.peers"}, tmp_path)
     found = check.failure.counterexample
@@ -180,12 +193,14 @@ def test_too_many_messages_lead_to_the_lines_that_send_them(tmp_path):
     assert any("|###" in row for row in report(check))
 
 
+@pytest.mark.corpus
 def test_a_failure_doesnt_stand_under_a_bar_that_meets_its_goal(tmp_path):
     check = checked(3, "moves_few_carts", {"in self.nodes": "in self.nodes[:5]"}, tmp_path)
     assert check.measurement.value <= check.measurement.goal
     assert not any("|" in row for row in report(check))
 
 
+@pytest.mark.corpus
 def test_a_loop_that_only_sends_is_one_without_an_await(tmp_path):
     """The long start has the same time and node, but it isn't that loop."""
     start = "def __init__(self):\n        for number in range(3000):\n            self.last = number\n"
@@ -200,6 +215,7 @@ def test_a_loop_that_only_sends_is_one_without_an_await(tmp_path):
     assert any("self.send(peer" in row for row in report(check))
 
 
+@pytest.mark.corpus
 def test_a_crash_in_the_start_shows_its_variables(tmp_path):
     found = checked(
         3, "names_an_owner", {"range(TOKENS)": "range(TOKENS / 2)"}, tmp_path
@@ -208,6 +224,7 @@ def test_a_crash_in_the_start_shows_its_variables(tmp_path):
     assert ("TOKENS", "16") in [(value.name, value.text) for value in found.first_line.values]
 
 
+@pytest.mark.corpus
 def test_a_crash_in_a_marked_method_is_asked_for_again(tmp_path):
     found = checked(
         7, "knows_the_living", {"self.heard[node] <": "self.heard[0] <"}, tmp_path
@@ -216,6 +233,7 @@ def test_a_crash_in_a_marked_method_is_asked_for_again(tmp_path):
     assert found.first_line.outcome == "raises KeyError"
 
 
+@pytest.mark.corpus
 def test_a_client_has_one_name_in_the_headline_the_lines_and_the_steps(tmp_path):
     edits = {"max(answers.values())": "min(answers.values())"}
     found = checked(5, "reads_the_newest", edits, tmp_path).failure.counterexample
@@ -227,12 +245,14 @@ def test_a_client_has_one_name_in_the_headline_the_lines_and_the_steps(tmp_path)
     assert "A customer gets" in found.steps[-1].text
 
 
+@pytest.mark.corpus
 def test_the_text_of_an_error_is_cut(tmp_path):
     check = checked(1, "finds_a_cart", {"self.store[key] = value": "raise ValueError('x' * 10**6)"}, tmp_path)
     assert len(check.failure.got) == ERROR_MAX
     assert len(report(check)) <= ROWS
 
 
+@pytest.mark.corpus
 def test_an_earlier_chapters_check_names_its_own_rule(tmp_path):
     found = checked(
         5, "keeps_earlier_promises", {"TOKENS = 16": "TOKENS = 1"}, tmp_path
@@ -296,6 +316,7 @@ def test_a_write_without_effect_is_shown_in_its_own_call(line, tmp_path):
     assert "no change" in " ".join(rows[faulty : faulty + 2])
 
 
+@pytest.mark.corpus
 def test_prints_of_a_random_run_that_isnt_explained_have_their_line(tmp_path):
     piece = edited(2, {"while True:": "print('up')\n        while False:"}, tmp_path)
     (check,) = run_checks(mydb(2), piece, only=["survives_the_fuzzer"], shrinks=False)
@@ -303,6 +324,7 @@ def test_prints_of_a_random_run_that_isnt_explained_have_their_line(tmp_path):
     assert {(one.line, one.text) for one in check.failure.counterexample.printed.lines} == {(line, "up")}
 
 
+@pytest.mark.corpus
 def test_a_crash_says_which_earlier_check_it_ends(tmp_path):
     edits = {"start = bisect(": "assert len(self.nodes) == 5; start = bisect("}
     assert "(In a check of chapter 3.)" in " ".join(
@@ -310,6 +332,7 @@ def test_a_crash_says_which_earlier_check_it_ends(tmp_path):
     )
 
 
+@pytest.mark.corpus
 def test_two_numbers_that_a_line_compares_dont_look_equal(tmp_path):
     edits = {"self.now()": "1000.4 - self.uptime() / 1000"}
     found = checked(5, "works_with_a_dead_replica", edits, tmp_path).failure.counterexample
@@ -318,6 +341,7 @@ def test_two_numbers_that_a_line_compares_dont_look_equal(tmp_path):
     assert "(1000.39" in keep.lines[0].values[0].text
 
 
+@pytest.mark.corpus
 def test_an_error_that_you_raise_and_catch_by_its_name_isnt_hidden(tmp_path):
     def notes(line):
         catch = f"try:\n            {line}\n        except RuntimeError:\n            return"
@@ -328,12 +352,14 @@ def test_an_error_that_you_raise_and_catch_by_its_name_isnt_hidden(tmp_path):
     assert (notes("raise RuntimeError"), notes("time.sleep(1)")) == ([], [NoteKind.CAUGHT_ERROR])
 
 
+@pytest.mark.corpus
 def test_too_many_carts_lead_to_the_condition_before_the_write(tmp_path):
     evicts = "if len(self.store) > LIMIT:\n            self.store.popitem()\n        self.store[key] = value"
     edits = {"self.store[key] = value": evicts, "len(order) > LIMIT": "False"}
     assert "if len(self.store) > LIMIT:" in "".join(report(checked(1, "keeps_to_the_limit", edits, tmp_path)))
 
 
+@pytest.mark.corpus
 def test_a_print_without_a_line_end_stays_with_its_server(tmp_path):
     edits = {"_, self.store[key] =": "print(self.me, end=''); _, self.store[key] ="}
     printed = checked(5, "works_with_a_dead_replica", edits, tmp_path).printed.lines
@@ -352,12 +378,14 @@ class Ring:
 """
 
 
+@pytest.mark.corpus
 def test_a_helper_object_shows_the_field_that_a_line_sets(tmp_path):
     edits = {"": RING, "self.walk(key)[:1]": "[Ring(self.peers, self.hash).first()]"}
     rows = report(checked(3, "names_an_owner", edits, tmp_path))
     assert any("-> self.nodes = ['n1', 'n3'" in row for row in rows), "\n".join(rows)
 
 
+@pytest.mark.corpus
 def test_chapter_2_neither_advises_replicas_nor_denies_a_lost_message(tmp_path):
     edits = {"while True": "while False"}
     failure = checked(2, "survives_the_fuzzer", edits, tmp_path).failure

@@ -71,6 +71,7 @@ WITH_DOTS = {
 SMALL_AGAIN = WITH_DOTS | {JOIN: our_join(22)}
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     ("edits", "milestone"),
     [({}, "keeps_both_writes_at_one_server"), (WITH_DOTS, "answers_with_a_clock"), (SMALL_AGAIN, None)],
@@ -79,6 +80,7 @@ def test_tips_lead_from_plain_clocks_to_the_end_without_a_new_design(edits, mile
     assert first_failure(6, replaced(PAPER, edits), tmp_path) == milestone
 
 
+@pytest.mark.corpus
 def test_timestamp_in_place_of_a_count_fails_at_the_clock_jump(tmp_path):
     text = replaced(solution_text(6, 15), {'self.disk.get(("count", key), 0) + 1': "int(self.now())"})
     failed = [one.milestone for one in milestone_results(6, text, tmp_path) if not one.passed]
@@ -86,6 +88,7 @@ def test_timestamp_in_place_of_a_count_fails_at_the_clock_jump(tmp_path):
     assert "ignores_the_time" in failed  # which is older, and in the same check. So the grade is as it was
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     ("edits", "milestone"),
     [
@@ -109,12 +112,14 @@ def test_wrong_idea_first_fails_at_the_milestone_about_it(edits, milestone, tmp_
     assert first_failure(6, replaced(PAPER, edits), tmp_path) == milestone
 
 
+@pytest.mark.corpus
 def test_context_that_drops_its_oldest_dots_brings_an_old_value_back(tmp_path):
     last_twelve = "[*dict.fromkeys(dots_a + dots_b)][-12:]"
     text = replaced(solution_text(6, 17), {"sorted({*dots_a, *dots_b})": last_twelve})
     assert first_failure(6, text, tmp_path) == "forgets_no_old_write"
 
 
+@pytest.mark.corpus
 def test_context_that_only_a_read_shortens_fails_if_ann_never_reads(tmp_path):
     text = replaced(solution_text(6), ONLY_A_READ_SHORTENS)
     assert first_failure(6, text, tmp_path) == "keeps_two_carts_small"

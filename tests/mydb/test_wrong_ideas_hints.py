@@ -72,22 +72,26 @@ def test_hints_of_the_paper_pass_all_checks(step, tmp_path):
     assert [(one.milestone, one.failure.got) for one in checks if not one.passed] == []
 
 
+@pytest.mark.corpus
 def test_read_that_always_waits_for_all_fails_right_after_the_milestone_that_invites_it(tmp_path):
     text = replaced(solution_text(8, 6), {"answers.keys().isdisjoint(replicas)": "True"})
     assert first_failure(8, text, tmp_path) == "still_waits_for_only_two"
 
 
+@pytest.mark.corpus
 def test_file_with_hints_in_store_may_leave_them_on_its_disk(tmp_path):
     text = replaced(solution_text(8), {DELETE: "del self.hints[key], self.store[key]"})
     assert first_failure(8, text, tmp_path) is None
 
 
+@pytest.mark.corpus
 def test_either_server_may_stand_in_with_its_table(tmp_path):
     text = replaced(paper_text(8), {"spare.pop(0)": "spare.pop()"})
     (check,) = checks_of(8, text, tmp_path, ["uses_stand_ins"])
     assert check.passed
 
 
+@pytest.mark.corpus
 def test_wrong_value_in_the_store_of_a_stand_in_fails_although_its_disk_is_right(tmp_path):
     edits = {
         "= tuple(siblings.values())": "= tuple(siblings.values()) if self.me in self.replicas(key) else 'x'"
@@ -95,6 +99,7 @@ def test_wrong_value_in_the_store_of_a_stand_in_fails_although_its_disk_is_right
     assert first_failure(8, replaced(solution_text(8), edits), tmp_path) == "writes_to_stand_ins"
 
 
+@pytest.mark.corpus
 def test_request_in_the_memory_of_its_coordinator_is_no_second_copy(tmp_path):
     need = "1 if self.me not in self.replicas(key) else W"
     edits = {"await self.ask(W, self.keep": f"self.last = key, value; await self.ask({need}, self.keep"}
@@ -102,12 +107,14 @@ def test_request_in_the_memory_of_its_coordinator_is_no_second_copy(tmp_path):
     assert "An ok needs 2 copies" in check.failure.counterexample.headline
 
 
+@pytest.mark.corpus
 def test_hint_for_a_retired_server_must_leave_its_table(tmp_path):
     text = replaced(paper_text(10), {"if target not in self.replicas(key)": "if False"})
     (check,) = checks_of(10, text, tmp_path, ["retires_a_dead_server"])
     assert check.milestone == "redirects_its_hints"
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     ("name", "edits", "words"),
     [

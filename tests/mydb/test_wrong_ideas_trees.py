@@ -76,6 +76,7 @@ def test_wrong_idea_first_fails_at_its_milestone(milestone, edits, tmp_path):
     assert first_failure(9, replaced(solution_text(9), edits), tmp_path) == milestone
 
 
+@pytest.mark.corpus
 def test_four_buckets_miss_only_the_optional_milestone(tmp_path):
     assert first_failure(9, tree(4, 1) + PULLS, tmp_path) == OPTIONAL
 
@@ -98,6 +99,7 @@ def test_form_of_a_hash_makes_no_difference(form, children, levels, tmp_path):
     assert result(OPTIONAL, replaced(tree(children, levels), edits), tmp_path).passed == (levels > 1)
 
 
+@pytest.mark.corpus
 def test_bars_say_which_repair_was_of_a_missing_cart(tmp_path):
     bars = result("finds_an_old_copy_cheaply", solution_text(9), tmp_path).measurement.bars
     assert [label for label, _ in bars] == ["old copy 1", "old copy 2", "old copy 3", "missing cart"]
@@ -117,6 +119,7 @@ def test_worked_examples_agree_with_our_file():
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 def test_traffic_far_above_its_goal_is_counted_only_until_that_is_certain(tmp_path):
     found = result("is_quiet_with_many_carts", solution_text(9, 10), tmp_path)
     assert found.measurement.value > 3 * found.measurement.goal
@@ -124,6 +127,7 @@ def test_traffic_far_above_its_goal_is_counted_only_until_that_is_certain(tmp_pa
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 def test_first_costly_repair_ends_the_measurement(tmp_path):
     found = result("finds_an_old_copy_cheaply", solution_text(9, 12), tmp_path)
     assert (found.passed, len(found.measurement.bars)) == (False, 1)

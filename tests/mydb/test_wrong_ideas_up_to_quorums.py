@@ -133,6 +133,7 @@ def stuck_at(step, edits, folder):
     return first_failure(step, e.edited(step, edits, folder).read_text(encoding="utf-8"), folder)
 
 
+@pytest.mark.corpus(chapter="step")
 @pytest.mark.parametrize(("step", "milestone", "edits"), WRONG)
 def test_wrong_idea_first_fails_at_its_milestone(step, milestone, edits, tmp_path):
     assert stuck_at(step, edits, tmp_path) == milestone
@@ -150,6 +151,7 @@ def test_counter_in_place_of_a_timestamp_fails_where_it_is_written(tmp_path):
     assert first_failure(5, solution_text(5, number) + COUNTS_ITS_OWN_WRITES, tmp_path) == name
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("name", RIGHT)
 def test_another_design_passes_each_milestone(name, tmp_path):
     assert stuck_at(*RIGHT[name], tmp_path) is None

@@ -191,6 +191,7 @@ def run(scenario: Scenario) -> Report:
     return run_in("sim", config_of(scenario), body)
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
 @pytest.mark.long
 def test_the_pitfall_is_avoided_in_the_simulator(path: Path) -> None:
@@ -202,6 +203,7 @@ def test_the_pitfall_is_avoided_in_the_simulator(path: Path) -> None:
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize(("name", "stage"), list(later_stages()))
 def test_later_stages_avoid_the_pitfall_too(name: str, stage: int) -> None:
     report = run(changed(scenario_of(name), stage=stage))
@@ -209,12 +211,14 @@ def test_later_stages_avoid_the_pitfall_too(name: str, stage: int) -> None:
 
 
 @pytest.mark.processes
+@pytest.mark.corpus
 @pytest.mark.parametrize("some", [ON_PROCESSES[i::4] for i in range(4)])
 def test_the_pitfalls_are_avoided_on_processes(some: tuple[str, ...]) -> None:
     assert failures_on_processes({name: scenario_of(name) for name in some}) == {}
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     ("name", "how"),
     [pytest.param(name, how, id=f"{name}-{how.name}") for name, ways in PLANTED.items() for how in ways],

@@ -150,6 +150,7 @@ def name_of(value: object) -> str:
 
 
 @pytest.mark.processes
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     ("stage", "spoil"),
     [(stage, one) for stage in WITH_COPIES for one in (ALONE + AMONG_OTHERS if stage in (4, 10) else COMMON)],
@@ -166,6 +167,7 @@ def test_one_bad_file_costs_no_write_that_another_node_has(case: Case, stage: in
 
 
 @pytest.mark.processes
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     ("stage", "spoil"), [(1, one) for one in ALONE] + [(3, one) for one in ALONE + AMONG_OTHERS], ids=name_of
 )
@@ -182,6 +184,7 @@ def test_without_copies_the_advice_says_what_is_lost(case: Case, stage: int, spo
 
 
 @pytest.mark.processes
+@pytest.mark.corpus
 @pytest.mark.parametrize("stage", STAGES)
 def test_files_that_were_copied_without_any_log_keep_their_older_data(case: Case, stage: int) -> None:
     for log in case.folder.glob("*-wal"):
@@ -224,6 +227,7 @@ def test_node_of_the_bank_counts_as_gone_until_it_has_the_log_again(case: Case, 
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize("stage", STAGES)
 def test_putting_back_what_is_missing_loses_nothing(case: Case, stage: int) -> None:
     case.missing_log("n1.sqlite")

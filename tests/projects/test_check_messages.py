@@ -55,6 +55,7 @@ def failure(project: Project, piece: Path, name: str, outcome: CheckOutcome = Ch
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     ("project", "node", "names"),
     [
@@ -74,6 +75,7 @@ def test_right_node_passes(project: Project, node: str, names: str) -> None:
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     ("project", "node", "name", "noticed"), WRONG, ids=lambda of: getattr(of, "name", of)
 )
@@ -84,6 +86,7 @@ def test_wrong_node_hears_what_the_shop_notices(
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 def test_always_open_also_asks_the_smaller_side_of_a_cut() -> None:
     assert "needs 3 of 5 nodes" in failure(OPEN, example("majority"), "survives_a_cut").got
 
@@ -94,6 +97,7 @@ def test_node_that_asks_for_another_loop_is_refused(tmp_path: Path) -> None:
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize(("project", "node", "old", "new", "name", "noticed"), ONE_MISTAKE)
 def test_one_mistake_fails_its_check(
     tmp_path: Path, project: Project, node: str, old: str, new: str, name: str, noticed: Expected
@@ -102,6 +106,7 @@ def test_one_mistake_fails_its_check(
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     ("project", "node", "old", "new", "trial"),
     INTERRUPTED,
@@ -115,11 +120,13 @@ def test_interrupted_design_shows_its_mistake(
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 def test_cut_lasts_long_enough_to_lose_messages() -> None:
     assert "partition" in failure(OPEN, design("tells_once"), "agrees_afterwards").scenario
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 def test_a_slow_payment_is_shown_at_the_server_that_the_headline_names() -> None:
     (check,) = run_checks(CARD, CASPAXOS, only=["pays_in_one_round"])
     found = check.failure.counterexample
@@ -128,6 +135,7 @@ def test_a_slow_payment_is_shown_at_the_server_that_the_headline_names() -> None
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 def test_two_rounds_miss_the_last_points() -> None:
     assert checked(CARD, CASPAXOS, "pays_once").passed
     too_many = like(v.OverBudget, cost="messages", value=16)
@@ -143,6 +151,7 @@ def test_each_limit_of_time_counts_alone(best_ms: int, worst_ms: int, missed_ms:
     assert_violation(found, like(v.OverBudget, cost="time", limit=missed_ms))
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("name", EXAMPLES)
 @pytest.mark.long
 def test_example_of_the_book_breaks_a_main_promise_of_each_project(name: str) -> None:
@@ -155,6 +164,7 @@ def test_example_of_the_book_breaks_a_main_promise_of_each_project(name: str) ->
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 def test_store_without_the_main_promise_gets_just_under_half() -> None:
     cheap = [check for check in OPEN.checks if check.trial != "random" and not check.faults]
     found = graded(replace(OPEN, checks=tuple(cheap)), design("tells_once"))
@@ -162,6 +172,7 @@ def test_store_without_the_main_promise_gets_just_under_half() -> None:
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 def test_some_requests_may_miss_their_time(tmp_path: Path) -> None:
     slow_once = "if len(self.store) == 1 and self.me == 'n1':\n            await self.sleep(101)\n        "
     piece = changed(tmp_path, "never_pays", "self.store[key] = value", f"{slow_once}self.store[key] = value")
@@ -171,6 +182,7 @@ def test_some_requests_may_miss_their_time(tmp_path: Path) -> None:
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 def test_write_that_ends_unknown_may_be_found_but_not_one_that_has_failed(tmp_path: Path) -> None:
     lenient, store = replace(BIG, ok_percent=50), "self.store[key] = value"
     piece = changed(tmp_path, "never_pays", store, f"{store}; raise kvlab.Unknown('maybe')")
@@ -180,6 +192,7 @@ def test_write_that_ends_unknown_may_be_found_but_not_one_that_has_failed(tmp_pa
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 def test_only_the_methods_that_the_letter_names_are_tried(tmp_path: Path) -> None:
     more = "    async def delete(self, key): 1 / 0\n    async def cas(self, key, old, new): 1 / 0\n"
     piece = changed(tmp_path, "one_copy", "    def owner", f"{more}    def owner")
@@ -190,6 +203,7 @@ def test_only_the_methods_that_the_letter_names_are_tried(tmp_path: Path) -> Non
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     ("project", "node", "name", "lines_max"),
     [
@@ -209,6 +223,7 @@ def test_failure_is_a_small_run_that_fails_again(
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize("node", SUBTLE)
 def test_subtle_mistake_fails_a_scripted_check(monkeypatch: pytest.MonkeyPatch, node: str) -> None:
     monkeypatch.undo()  # with all carts
@@ -300,6 +315,7 @@ def test_bug_in_a_check_is_no_grade(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 def test_figures_tell_designs_apart() -> None:
     local, central = figures(OPEN, design("tells_once")), figures(CARD, design("one_cashier"))
     assert local is not None

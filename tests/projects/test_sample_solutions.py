@@ -76,6 +76,7 @@ def test_right_node_gets_all_points(project: str, node: str, is_random: bool, se
     assert [check.name for check in checks if check.passed] == names
 
 
+@pytest.mark.corpus
 @each_seed(3)
 @pytest.mark.parametrize(("project", "node"), pairs(HALF))
 def test_half_right_node_gets_between_one_and_two_thirds(project: str, node: str, seed: int) -> None:
@@ -98,6 +99,7 @@ def test_each_lazy_node_and_each_example_fails_at_its_check(project: str, node: 
     assert (failed.name, failed.outcome is CheckOutcome.OURS) == (expected, False)
 
 
+@pytest.mark.corpus
 @each_seed(3)
 @pytest.mark.parametrize(
     ("project", "node"),

@@ -24,6 +24,7 @@ def played(wrong, design):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @each_bug
 def test_proof_breaks_a_promise_of_its_wrong_design(wrong):
     report = played(wrong, wrong)
@@ -35,6 +36,7 @@ def test_proof_breaks_a_promise_of_its_wrong_design(wrong):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @each_bug
 def test_same_scenario_passes_with_the_right_design(wrong):
     assert why(played(wrong, right_twin(wrong))) == ""

@@ -70,6 +70,7 @@ def kvlab(*arguments: str) -> Result:
 
 
 @pytest.mark.processes
+@pytest.mark.corpus
 @pytest.mark.parametrize("number", range(1, 11))
 def test_solved_piece_has_all_points(number: int, tmp_path: Path) -> None:
     chapter = loader.chapter(number)

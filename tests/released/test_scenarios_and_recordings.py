@@ -67,6 +67,7 @@ def different_scenarios() -> list[tuple[str, str]]:
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize(("version", "name"), different_scenarios())
 def test_scenario_has_its_old_exit_code(version: str, name: str, tmp_path: Path) -> None:
     path = unpacked("scenarios", version, name, tmp_path)

@@ -72,6 +72,7 @@ def show(page: Page, view: Any) -> None:
     page.evaluate("view => document.querySelector('kv-game').show(view)", view)
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize(("number", "kind"), SKETCHED.items())
 def test_sketch_fits_a_phone_and_shuts_no_reader_out(number: int, kind: str, phone: Page, axe: Path) -> None:
     *playing, won = views(number)
@@ -145,6 +146,7 @@ def test_whatever_python_says_in_a_sketch_stays_text(phone: Page) -> None:
             expect(phone.locator(".markup")).to_have_count(0)
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     ("key", "part", "offer"),
     [
@@ -164,6 +166,7 @@ def test_double_click_on_a_server_or_token_chooses_its_move_once(
     assert game.evaluate("game => { delete game.press; return game.pressed }") == [offer]
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("name", ["2", "4", "5", "8"])
 def test_cut_cable_and_wrong_clock_are_drawn_at_their_servers(name: str, phone: Page) -> None:
     show(phone, json.loads(msgspec.json.encode(faulty_view(name, CUT, SKEW))))
@@ -173,12 +176,14 @@ def test_cut_cable_and_wrong_clock_are_drawn_at_their_servers(name: str, phone: 
     assert not phone.evaluate(OUT_OF_REACH)
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("number", [3, 4, 7, 9])
 def test_sketch_that_gives_way_to_a_long_text_stays_readable(number: int, phone: Page) -> None:
     show(phone, views(number)[-1] | {"text": "A long ending. " * 60})
     assert not too_small(phone, "kv-game")
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("number", [3, 4, 7])
 def test_last_tip_leaves_room_for_the_rule(number: int, phone: Page) -> None:
     first = views(number)[0]

@@ -44,6 +44,7 @@ def edge(part: Locator, side: str) -> float:
     return float(part.evaluate("(part, side) => part.getBoundingClientRect()[side]", side))
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     ("path", "headline", "action", "text"),
     [

@@ -55,6 +55,7 @@ def test_the_starter_says_where_to_start(ring: Page) -> None:
     expect(ring.locator(".kv-wrong-line")).to_be_visible()
 
 
+@pytest.mark.corpus
 def test_a_wrong_answer_gets_the_message_of_the_terminal(ring: Page) -> None:
     write(ring, SOLUTION.replace("bisect_left", "bisect_right"))
     ring.keyboard.press("Control+Enter")
@@ -97,6 +98,7 @@ def test_python_that_takes_long_works_on_until_you_stop_it_and_your_code_stays(p
     assert written(page) == "x = 10 ** 10 ** 10"
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("number", loader.chapters())
 def test_each_solution_passes_on_the_page_and_each_starter_fails(number: int, ring: Page) -> None:
     chapter = loader.chapter(number)
@@ -106,6 +108,7 @@ def test_each_solution_passes_on_the_page_and_each_starter_fails(number: int, ri
         assert result["passed"] == passes, result["lines"]
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("number", WRONG)
 def test_a_wrong_answer_gets_the_same_message_as_in_the_terminal(
     number: int, ring: Page, tmp_path: Path

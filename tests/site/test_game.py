@@ -54,6 +54,7 @@ def stored(page: Page, name: str) -> str:
     return page.evaluate("name => localStorage.getItem(name)", name)
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("number", loader.chapters())
 def test_a_thumb_wins_a_level_without_scrolling_and_the_tools_stay_in_place(number: int, phone: Page) -> None:
     open_level(phone, number)

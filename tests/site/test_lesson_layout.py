@@ -27,6 +27,7 @@ NAVIGATION = """() => [...document.querySelectorAll("a, label[title], input[type
 }).length"""
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("number", chapters())
 def test_lesson_has_its_bad_day_on_top_few_links_and_whole_lines_of_output(number, quiet_page):
     page, of = quiet_page, chapter(number)

@@ -66,6 +66,7 @@ def test_an_old_link_shows_the_new_section(old, heading, quiet_page):
     expect(quiet_page.locator(heading)).to_be_in_viewport()
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("name", [one[1:] for one in promised("addresses") if one.endswith(".whl")])
 def test_an_old_wheel_has_the_code_of_today_and_the_version_of_its_name(name, site):
     version = name.split("-")[1]

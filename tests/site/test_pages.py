@@ -58,6 +58,7 @@ def tab_with_axe(browser, address: str, axe: Path) -> Iterator[Page]:
         yield page
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("path", PAGES)
 def test_a_page_is_accessible_and_needs_no_scrolling_sideways(path: str, tab_with_axe: Page) -> None:
     page = tab_with_axe
@@ -77,6 +78,7 @@ def test_a_page_is_accessible_and_needs_no_scrolling_sideways(path: str, tab_wit
         assert_fits(page, width)
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     "path", ["", "chapters/09_merkle/lesson/", "exercises/", "game/", "workbench/", "try/"]
 )

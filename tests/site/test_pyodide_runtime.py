@@ -58,11 +58,13 @@ def natively(figure: str, method: str, **details: object) -> Any:
     return json.loads(json_api.ask(figure, method, json.dumps(details)))
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("figure", FIGURES)
 def test_a_figure_begins_in_the_page_as_it_does_natively(figure: str, engine_page: Page) -> None:
     assert ask(engine_page, figure, "begin") == natively(figure, "begin")
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("stage", loader.chapters())
 def test_a_stage_does_the_same_in_the_page_as_natively(stage: int, engine_page: Page) -> None:
     script = demo(stage).read_text(encoding="utf-8")

@@ -42,6 +42,7 @@ async def emptied(world: World) -> None:
     await until(world, nothing_is_left)
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("stage", STAGES, ids=stage_id)
 def test_a_stage_has_its_behaviors_on_processes(stage: Stage) -> None:
     async def body(world: World) -> None:

@@ -208,6 +208,7 @@ def test_two_concurrent_writes_may_leave_the_replicas_different() -> None:
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @every_stage
 @pytest.mark.parametrize("seed", range(6))
 def test_an_outcome_matches_what_the_replicas_have(stage: Stage, seed: int) -> None:

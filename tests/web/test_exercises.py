@@ -61,6 +61,7 @@ def test_messages_never_name_a_command_that_the_page_cannot_run(exercises: Exerc
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize("number", loader.chapters())
 def test_questions_and_answers_are_those_of_the_terminal(number: int, exercises: Exercises) -> None:
     asked = exercises.predict(number)
@@ -75,6 +76,7 @@ def test_questions_and_answers_are_those_of_the_terminal(number: int, exercises:
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize("number", loader.chapters())
 def test_break_says_what_the_terminal_says(number: int, exercises: Exercises) -> None:
     scenario = about(number)["scenario"]

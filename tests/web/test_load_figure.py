@@ -51,6 +51,7 @@ def own_folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("name", LOADS)
 def test_recording_is_the_end_of_the_first_test_and_its_lesson_shows_it(name):
     first = json.loads(ask(name, "begin"))
@@ -152,6 +153,7 @@ def test_servers_recover_from_a_rush_only_without_retries():
     assert all(said.startswith("The rush is over. All 5 running servers are full") for said in after)
 
 
+@pytest.mark.corpus
 @pytest.mark.usefixtures("own_folder")
 @pytest.mark.parametrize(
     ("name", "number", "position", "servers"),

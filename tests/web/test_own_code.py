@@ -41,6 +41,7 @@ def run(pieces: dict[int, str]) -> None:
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize("chapter", FIGURES)
 def test_figures_with_the_solution_show_what_they_show_without_it(chapter: int) -> None:
     before = [begin(name) for name in FIGURES[chapter]]

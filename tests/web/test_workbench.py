@@ -153,6 +153,7 @@ def day(number, name, old="", new=""):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize("number", DAYS)
 def test_bad_day_is_drawn_as_a_failure_before_its_idea_and_passes_with_it(number):
     failed = day(number, STEPS[number - 1])

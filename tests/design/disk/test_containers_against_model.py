@@ -285,6 +285,7 @@ def saving():
     machine.teardown()
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     "line",
     [
@@ -306,6 +307,7 @@ def test_a_change_happens_completely_or_not_at_all_at_whichever_line_it_is_inter
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     "line",
     [

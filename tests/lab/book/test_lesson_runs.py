@@ -116,6 +116,7 @@ def test_each_run_has_its_story():
 
 @pytest.mark.long
 @pytest.mark.sweep
+@pytest.mark.corpus
 @pytest.mark.parametrize("name", STORIES if FIRST else FIRST_RUNS)
 def test_a_run_ends_as_its_lesson_says(name):
     assert STORIES[name][1] in asyncio.run(ending(name))

@@ -160,6 +160,7 @@ class Skeptic(Reader):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @each_seed(20, fixed=(0, 1))
 @pytest.mark.parametrize("stage", [*STAGES, ELEVENTH], ids=lambda stage: stage.name)
 def test_each_sentence_and_each_advice_agrees_with_the_events(stage, seed):
@@ -177,6 +178,7 @@ def test_each_sentence_and_each_advice_agrees_with_the_events(stage, seed):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize(("stage", "sync"), [(4, False), (4, True), (10, False), (10, None)])
 def test_each_sentence_around_a_power_failure_is_true(stage, sync):
     lines = ["put cart:42 milk", "kill n2", "blackout", "restart n1", "restart n2", "get cart:42"]
@@ -187,6 +189,7 @@ def test_each_sentence_around_a_power_failure_is_true(stage, sync):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     ("stage", "steps"),
     [
@@ -307,6 +310,7 @@ TAB_RULES = {
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize(("name", "nodes"), [("primary_backup", 3), ("abd", 4), ("chain", 3)])
 def test_each_sentence_about_a_design_agrees_with_the_events(name, nodes, monkeypatch):
     for module, rules in ((oracle, call_oracle.RULES), (tab_oracle, TAB_RULES)):
@@ -388,6 +392,7 @@ def test_a_dead_server_without_the_key_is_not_the_reason_for_an_old_answer():
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @each_seed(20)
 @pytest.mark.parametrize("file", [(5,), (6,), (8,), *WRONG], ids=lambda file: f"{file[0]}-{file[-1]}"[:20])
 def test_each_mark_on_a_right_or_wrong_file_agrees_with_the_events(file, seed, tmp_path):

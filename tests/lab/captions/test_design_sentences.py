@@ -195,6 +195,7 @@ def random_line(reader, random, number):
     return random.choices(list(lines), list(lines.values()))[0]
 
 
+@pytest.mark.corpus
 @each_seed(10)
 @pytest.mark.parametrize("name", seeds.sample(FILES, 4))
 def test_each_sentence_of_a_random_day_is_true(skeptic, name, seed):

@@ -52,6 +52,7 @@ def under_load(stage, load, *before, **settings):
         yield reader
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     ("stage", "load", "before", "words"),
     [
@@ -110,6 +111,7 @@ def test_a_load_that_was_never_served_is_not_called_metastable():
         assert "rush" not in reader.watch(12)
 
 
+@pytest.mark.corpus
 @each_seed(20, fixed=(0,))
 @pytest.mark.parametrize("stage", [2, 4, 9, 10])
 def test_each_sentence_about_a_random_load_agrees_with_the_events(stage, seed):

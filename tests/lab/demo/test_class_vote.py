@@ -53,6 +53,7 @@ def votes(scenario):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize("stage", demos())
 def test_each_vote_has_its_question_above_nothing_but_the_servers(stage):
     scenario, asked = read_scenario(demos()[stage]), []

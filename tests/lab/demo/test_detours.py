@@ -120,6 +120,7 @@ def test_each_key_changes_the_screen():
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @each_seed(20)
 @pytest.mark.parametrize("chapter", range(1, 11))
 def test_each_sentence_of_a_random_detour_is_true_and_the_script_goes_on(chapter, seed):

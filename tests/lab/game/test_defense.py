@@ -51,6 +51,7 @@ def text(*arguments, **options):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize("size", [SMALLEST, (120, 40)])
 @pytest.mark.parametrize("shape", [(3, 3), (3, 1), (6, 6), (12, 3), (36, 1)])
 def test_each_cell_shows_its_mark_and_its_price_with_the_fault_models(shape, size):
@@ -133,6 +134,7 @@ def test_a_win_has_one_main_action_and_says_nothing_twice():
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize("number", [2, 4, 5, 7, 8])
 def test_nothing_is_cut_on_the_way_through_a_defense(number):
     with opened(number) as levels:

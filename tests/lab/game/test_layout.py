@@ -30,6 +30,7 @@ SLOW = (9, False)
 
 
 @pytest.mark.long
+@pytest.mark.corpus(chapter="number")
 @pytest.mark.parametrize(("number", "second"), LEVELS)
 def test_nothing_is_cut_in_the_solution_the_hints_and_the_cure(number, second):
     views = guided(number, second)
@@ -40,6 +41,7 @@ def test_nothing_is_cut_in_the_solution_the_hints_and_the_cure(number, second):
 
 
 @pytest.mark.long
+@pytest.mark.corpus(chapter="number")
 @pytest.mark.parametrize(("number", "second"), LEVELS)
 @each_seed(8)
 def test_nothing_is_cut_in_random_games(number, second, seed):
@@ -85,6 +87,7 @@ def test_a_projector_gets_large_letters():
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize("level", [*LEVELS, ("stale-cache", False), ("two-disks", False)])
 def test_the_board_uses_the_whole_width(level):
     view = solved_views(*level)[0]
@@ -95,6 +98,7 @@ def test_the_board_uses_the_whole_width(level):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize("level", [(2, False), (5, False), (5, True), (10, False)])
 def test_the_servers_stay_in_their_places_from_move_to_move(level):
     def places_of_cards(view):

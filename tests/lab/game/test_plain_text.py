@@ -31,6 +31,7 @@ def kvlab(*arguments, typed=()):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize("number", chapters())
 def test_each_level_can_be_won_with_numbers_and_without_a_terminal(number):
     done = kvlab("break", number, "--play", typed=[*digits(number), "q"])

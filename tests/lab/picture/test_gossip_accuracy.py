@@ -156,6 +156,7 @@ def random_line(random):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @each_seed(20, fixed=range(3))  # each has other settings
 def test_each_drawn_number_age_accuser_and_message_is_that_of_the_real_nodes(seed, monkeypatch):
     random = Random(seed)

@@ -304,6 +304,7 @@ def random_lines(random, nodes):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @each_seed(20, fixed=range(3))  # each has other settings
 def test_each_mark_agrees_with_the_stores_and_the_messages(seed, exchanges):
     random, nodes = Random(seed), (3, 4, 3, 5, 12)[seed % 5]

@@ -333,6 +333,7 @@ def random_lines(random, nodes):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize("stage", stages.STAGES, ids=lambda stage: str(stage.number))
 @pytest.mark.parametrize("seed", range(2))
 def test_every_frame_fits_and_every_click_is_a_command(stage, seed):

@@ -102,6 +102,7 @@ def random_fault(reader, random):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @each_seed(40, fixed=range(12))
 def test_each_mark_agrees_with_what_the_coordinator_has_counted(seed, tallies):
     random, write_back, met = Random(seed), seed % 3 == 0, []

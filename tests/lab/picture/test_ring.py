@@ -254,6 +254,7 @@ def shown(reader, line):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @each_seed(20, fixed=range(8))  # each has other settings
 def test_each_mark_of_the_ring_agrees_with_the_nodes(seed):
     random, stage, changes = Random(seed), 3 + seed % 2, 0
@@ -376,6 +377,7 @@ def test_what_the_events_do_not_tell_is_not_made_up():
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize(("nodes", "change"), [(3, "add n4"), (12, "remove n3")])
 @pytest.mark.parametrize("stage", [3, 4, 9])
 def test_the_ring_fits_into_any_window_and_needs_no_unicode(stage, nodes, change):

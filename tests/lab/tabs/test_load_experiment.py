@@ -152,6 +152,7 @@ def test_keys_choose_the_next_load_and_change_the_running_one():
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize("stage", [1, 2, 3, 9, 10])
 def test_the_first_load_is_served(stage):
     with load_tab(stage) as keys:

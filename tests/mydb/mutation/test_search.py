@@ -35,6 +35,7 @@ def result_of(chapter, text, scenario):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize("chapter", range(1, 10))
 def test_our_file_has_the_usual_answer_in_its_situations_and_in_the_basic_ones(chapter, tmp_path):
     runs = Runs(mydb(chapter), solution_text(chapter), tmp_path)
@@ -70,6 +71,7 @@ STORIES = {
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize("name", STORIES)
 def test_story_is_told_in_these_words_and_its_scenario_passes(name, tmp_path):
     chapter = NAMED[name].chapter
@@ -159,6 +161,7 @@ KEEP = "self.disk[key] = max(self.disk.get(key, NEVER), version)"
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     "change",
     [
@@ -303,6 +306,7 @@ def test_shortest_story_that_shows_the_damage_is_asked(seed, monkeypatch):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize("seed", "123456")
 def test_change_is_not_called_harmless_if_it_does_damage_that_the_question_leaves_out(seed, monkeypatch):
     only_these(
@@ -321,6 +325,7 @@ def test_replicas_are_named_plainly_unless_a_change_moves_them(monkeypatch):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     ("chapter", "name", "change", "answer"),
     [

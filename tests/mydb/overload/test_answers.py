@@ -41,12 +41,14 @@ def test_file_in_another_style_passes_whenever_its_customers_come(path, seed, tm
     assert first_failure(STEP, path.read_text(encoding="utf-8"), tmp_path) is None
 
 
+@pytest.mark.corpus
 def test_offer_from_a_read_that_outlasts_the_rush_is_not_too_old(tmp_path, monkeypatch):
     monkeypatch.setattr(run_checks, "FIXED_SEED", 4)
     (path,) = (path for path in STUDENTS if path.stem == "forwarder")
     assert first_failure(STEP, path.read_text(encoding="utf-8"), tmp_path) is None
 
 
+@pytest.mark.corpus
 def test_our_delete_of_an_offer_finds_more_than_the_cache_has():
     with kvlab.Cluster(stage=example("step_load"), nodes=5, world="sim") as cluster:
         cluster.get("offer:1", via="n1")
@@ -65,6 +67,7 @@ def test_each_milestone_stops_some_wrong_answer():
     assert {wrong.milestone for wrong in WRONG.values()} == {one.name for one in scripted(STEP)}
 
 
+@pytest.mark.corpus
 def test_refused_write_is_not_reported_as_a_lost_sibling(tmp_path):
     refuses = {"self.busy >= BUSY_MAX": "self.busy >= 1"}
     repeated = (6, mydb(6).milestone("replaces_only_his_own_write"))
