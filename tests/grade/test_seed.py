@@ -1,6 +1,7 @@
 """Grading chooses a secret seed, and a folder of results keeps it."""
 
 import json
+import re
 import tarfile
 from pathlib import Path
 
@@ -9,8 +10,10 @@ from click.testing import CliRunner
 
 from kvlab.cli import main
 from kvlab.errors import UserError
+from kvlab.fuzz.plan import plan
 from kvlab.grade import batch
 from kvlab.grade.seed import seed_of
+from kvlab.lab.defaults import default_config
 from tests.helpers.archives import AS_DATA
 from tests.helpers.fake_grading import checked, grade, rows
 
@@ -109,3 +112,11 @@ def test_another_chapter_in_the_folder_keeps_the_last_table_and_an_edited_class_
         assert grade(work, "", "--chapter", "3", "--out", "out").exit_code == 0
     assert [rows(path) for path in Path("out").glob("table.*.csv")] == [first]
     assert Path("out/class.1.html").read_text() == "with my notes"
+
+
+def test_fuzzer_writes_no_value_that_has_the_seed():
+    """A report shows values, and a student's code may print them in any form."""
+    config, seed = default_config(10), 738_204_915_627
+    runs = [plan(config, 1000 * seed + number).text().partition("\n")[2] for number in range(5)]
+    assert any("put end" in run for run in runs)
+    assert not any("5627" in re.sub(r"seed[= ]\d+", "", run) for run in runs)
