@@ -72,7 +72,7 @@ LEFT_OUT = (
     "lab/progress/challenge_search.py",
     "lab/readme_animation.py",
     *("system/cores.py", "system/piped_terminal.py", "system/socket_owner.py", "system/watchdog.py"),
-    *("system/win32.py", "system/windows.py"),
+    *("system/socket_process.py", "system/win32.py", "system/windows.py"),
     "web/publish/",
     "world/process/",
 )
@@ -90,7 +90,7 @@ ONLY_TO_WORK = (
     *("web/design_checks.py", "web/design_pictures/", "web/exercises.py", "web/finale.py"),
     *("web/interruption.py", "web/milestone_view.py", "web/own_code.py", "web/question_view.py"),
     *("web/stdin_stub.py", "web/syntax_check.py", "web/terminal.py", "web/verdict_view.py"),
-    "web/workbench.py",
+    *("web/saved_work.py", "web/workbench.py"),
 )
 """Parts that only the pages with the reader's code get. The exception: `ENTRY_POINTS` load of them."""
 
