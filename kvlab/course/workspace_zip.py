@@ -15,12 +15,12 @@ from pathlib import Path, PurePosixPath
 from kvlab.course.catalog import exercises, our_mydb
 from kvlab.course.curriculum import AT
 from kvlab.course.progress.edits import EDITS, edits_in
-from kvlab.course.progress.file import PROGRESS, done_in
+from kvlab.course.progress.file import PROGRESS, done_in, with_entry
 from kvlab.course.progress.git_merge_rules import RULES, add_lines
 from kvlab.course.workspace import Updated, Workspace, begin_bare
 from kvlab.errors import UserError
 from kvlab.text.paths import is_forbidden
-from kvlab.text.textfile import text_of
+from kvlab.text.textfile import read_text, text_of
 
 UNPACKED_BYTES_MAX = 100_000_000
 WORKBENCH = "workbench"
@@ -122,6 +122,15 @@ def _fill(mine: Workspace, files: dict[str, bytes]) -> Workspace:
         if mine.chapter_folder(of).is_dir():
             mine.give(of, Updated())
     mine.add_first_files(mine.track())
+    _name_passed_code(mine, files)
     if EDITS not in files and any(word == AT for _, word in mine.noted()):
         edits_in(mine.folder).save_all()  # the progress says where the reader is, whatever they have begun
     return mine
+
+
+def _name_passed_code(mine: Workspace, files: dict[str, bytes]) -> None:
+    """Add its file's digests to each pass from the site, so a later edit counts as a change."""
+    noted, path = mine.noted(), mine.folder / PROGRESS
+    for of in exercises().values():
+        if noted.get((of.key, "build")) == "" and f"{of.place}/{of.piece}" in files:
+            path.write_bytes(with_entry(read_text(path), of.key, "build", mine.version(of)).encode())

@@ -61,7 +61,8 @@ def test_download_of_the_site_brings_all_that_the_browser_had(monkeypatch):
     assert kvlab("init --from work.zip kv").exit_code == 0
     monkeypatch.chdir("kv")
     assert is_within(THEN["site"]["progress"], progress())
-    assert set(BROWSER["kvlab-progress"].splitlines()) <= set(text_of("kvlab.txt").splitlines())
+    lines = {line.partition(" file=")[0] for line in text_of("kvlab.txt").splitlines()}  # a pass gets digests
+    assert set(BROWSER["kvlab-progress"].splitlines()) <= lines
     for step in THEN["site"]["steps"]:
         stored = json.loads(BROWSER[f"kvlab-exercise-{step}"])
         assert text_of(f"mydb/{step}/{stored['file']}") == stored["text"]
