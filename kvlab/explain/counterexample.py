@@ -118,6 +118,8 @@ class Counterexample(msgspec.Struct, frozen=True, kw_only=True):
     """The rule that it breaks, if a check has found it and can tell."""
     check: str = ""
     """What that check is about."""
+    earlier_check: tuple[str, str] | None = None
+    """The chapter and the rule of that check, if it's one of an earlier chapter."""
     story: str = ""
     """What the check was trying."""
     is_random: bool = False

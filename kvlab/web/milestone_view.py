@@ -9,7 +9,14 @@ import msgspec
 
 from kvlab.course.exercise_interface import Milestone
 from kvlab.course.mydb import milestone_text
-from kvlab.course.mydb.tips import CHANGES_TITLE, changes_since_pass, milestone_for_tips
+from kvlab.course.mydb.step import mydb
+from kvlab.course.mydb.tips import (
+    CHANGES_TITLE,
+    changes_since_pass,
+    earlier_tips,
+    failing_earlier_milestone,
+    milestone_for_tips,
+)
 from kvlab.course.verdict import CheckOutcome, Verdict
 
 
@@ -29,6 +36,7 @@ def milestone_view(verdict: Verdict, text: str) -> dict[str, Any]:
         "solved": solved and solved.rule,
         "skipped": _skipped_view(verdict),
         "tipsOf": _name_of(milestone_for_tips(verdict)),
+        "earlier": _earlier_view(verdict),
         "changes": changes and {"title": CHANGES_TITLE, "words": changes.words, "diff": changes.diff},
         "isNext": is_next,
         "soFar": milestone_text.failure_summary(verdict.first or optional),
@@ -71,6 +79,20 @@ def _skipped_view(verdict: Verdict) -> dict[str, Any] | None:
     if number := milestone_text.skipped_pitfall(verdict):
         view["pitfall"] = {"name": skipped[number].name, "sentence": milestone_text.pitfall_sentence(number)}
     return view
+
+
+def _earlier_view(verdict: Verdict) -> dict[str, Any] | None:
+    """Return the failing milestone of an earlier chapter. Its tips are in the page's file of that `step`."""
+    if (failing := failing_earlier_milestone(verdict)) is None:
+        return None
+    hints, milestone = earlier_tips(verdict, *failing)
+    return {
+        "step": mydb(failing[0]).key,
+        "nameThere": failing[1].name,
+        "name": milestone.name,
+        "rule": milestone.rule,
+        "titles": [hint.title for hint in hints],
+    }
 
 
 def _name_of(milestone: Milestone | None) -> str:

@@ -9,6 +9,7 @@ from click.testing import CliRunner
 from msgspec.structs import replace
 
 from kvlab.cli import main
+from kvlab.cli.progress.hint import show_hint
 from kvlab.cli.progress.milestones import choose_milestone
 from kvlab.cli.terminal import keyboard
 from kvlab.course import workspace
@@ -16,6 +17,7 @@ from kvlab.course.mydb import milestone_text
 from kvlab.course.mydb.milestones import next_checkpoint
 from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.mydb.step import mydb
+from kvlab.course.mydb.task import EARLIER
 from kvlab.course.mydb.tips import tips_for
 from kvlab.course.progress import checkpoints, starting_file
 from kvlab.course.runner.design_checker import DesignChecker
@@ -112,6 +114,24 @@ def test_tips_for_a_milestone_that_fails_again_are_the_changes_and_those_of_the_
     assert [row.split()[:2] for row in changes.diff if row[0] in "+-"] == [["-", "return"], ["+", "return"]]
     assert (changes.milestone, changes.words[:18]) == (NAMES[0], "Milestone 1 passed")
     assert tips_for(check(slip, Checkpoint()), slip) == (OF.milestone_hints(NAMES[0]), OF.milestones[0], None)
+
+
+@pytest.mark.long
+def test_tips_for_an_earlier_chapters_milestone_are_its_own_and_are_counted_apart(check, mine, capsys):
+    of, slip = (
+        mydb(5),
+        solution_text(5).replace("start = bisect(", "assert len(self.nodes) == 5; start = bisect("),
+    )
+    verdict = check(slip, Checkpoint(), of, shrink=False)
+    [failing] = [one for _, one in of.earlier if one.rule in verdict.first.failure.why]
+    tips = tips_for(verdict, slip)
+    expected = [*mydb(3).milestone_hints(failing.name), *of.milestone_hints(EARLIER)]
+    assert [hint.text for hint in tips.hints] == [hint.text for hint in expected]
+
+    mine.note_hints(of.key, 2, of.milestone(EARLIER))
+    show_hint(mine, of, tips, key="t")
+    assert mine.tips_seen(of.key) == {EARLIER: 2, f"chapter_3_{failing.name}": 1}
+    assert " ".join(failing.rule.split()[:4]) in capsys.readouterr().out
 
 
 @pytest.mark.long

@@ -30,7 +30,9 @@ def with_broken_rule(
         # The check's sentence may speak only of reads.
         found = replace(found, headline=f"{found.headline} This check needs an ok.")
     origin = f" (In a check of {source}.)" if source else ""
-    return replace(found, rule=rule and rule + origin, check=check + origin)
+    return replace(
+        found, rule=rule and rule + origin, check=check + origin, earlier_check=failure.earlier_check
+    )
 
 
 def _general_rule(suite: CheckSuite, violation: v.Violation) -> str:

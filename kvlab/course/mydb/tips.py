@@ -10,9 +10,12 @@ from collections.abc import Sequence
 from difflib import unified_diff
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from kvlab.course.exercise_interface import Exercise, ExerciseHint, Milestone
 from kvlab.course.mydb import milestone_text
-from kvlab.course.mydb.step import mydb_step
+from kvlab.course.mydb.step import mydb, mydb_step
+from kvlab.course.mydb.task import EARLIER
 from kvlab.course.verdict import Verdict
 from kvlab.errors import UserError
 from kvlab.text.cells import without_controls
@@ -52,9 +55,33 @@ def tips_for(verdict: Verdict, text: str) -> Tips:
         raise UserError(
             f"no check fails, so you need no tip. `kvlab check {verdict.chapter}` says what's next"
         )
+    if failing := failing_earlier_milestone(verdict):
+        return Tips(*earlier_tips(verdict, *failing), changes_since_pass(verdict, text))
     milestone = milestone_for_tips(verdict)
     hints = mydb_step(str(verdict.chapter)).milestone_hints(milestone.name) if milestone else []
     return Tips(hints, milestone, changes_since_pass(verdict, text))
+
+
+def failing_earlier_milestone(verdict: Verdict) -> tuple[int, Milestone] | None:
+    """Return the chapter and the milestone that the reader is fixing, if it's one that this step repeats."""
+    milestone, first = milestone_for_tips(verdict), verdict.first
+    found = first and first.failure and first.failure.counterexample
+    if not found or milestone is None or milestone.name != EARLIER:
+        return None
+    repeated = {(f"chapter {n}", one.rule): (n, one) for n, one in mydb_step(str(verdict.chapter)).earlier}
+    return found.earlier_check and repeated[found.earlier_check]
+
+
+def earlier_tips(verdict: Verdict, chapter: int, failing: Milestone) -> tuple[list[ExerciseHint], Milestone]:
+    """Return the tips of that milestone, and a copy of it under whose name this step counts them.
+
+    This step's tips on its earlier promises follow them, because only those show our file as it is now.
+    """
+    old = mydb(chapter).milestone_hints(failing.name)
+    hints = [ExerciseHint(f"{hint.title}, from chapter {chapter}", hint.text) for hint in old]
+    rule = f"{failing.rule} It's from chapter {chapter}, so keep what later chapters have asked for."
+    copy = replace(failing, name=f"chapter_{chapter}_{failing.name}", rule=rule, check="", api="")
+    return [*hints, *mydb_step(str(verdict.chapter)).milestone_hints(EARLIER)], copy
 
 
 def milestone_for_tips(verdict: Verdict) -> Milestone | None:
@@ -68,6 +95,8 @@ def milestone_for_tips(verdict: Verdict) -> Milestone | None:
 
 def tips_label(exercise: Exercise, milestone: Milestone) -> str:
     """Return the words before the rule of the milestone that the tips are about."""
+    if milestone not in exercise.milestones:
+        return "Tips for an earlier milestone"
     return f"Tips for milestone {exercise.milestones.index(milestone) + 1}"
 
 

@@ -16,6 +16,7 @@ from kvlab.course.exercise_interface import Exercise, Milestone
 from kvlab.course.mydb import milestone_text
 from kvlab.course.mydb.mutation.question import MutantQuestion, Wanted
 from kvlab.course.mydb.step import MydbStep
+from kvlab.course.mydb.task import EARLIER
 from kvlab.course.mydb.tips import Tips, tips_for
 from kvlab.course.progress import checkpoints, starting_file
 from kvlab.course.runner.child_process import GraderProcess, check_piece
@@ -96,6 +97,8 @@ class MydbPage(ProjectPage):
             return
         if page.changes:
             is_done = page.changes.milestone in passed
+        elif page.milestone not in (None, *self._task.milestones):  # it's one of an earlier chapter
+            is_done = EARLIER in passed
         else:
             is_done = page.milestone is not None and page.milestone.name in passed
         if is_done and self._is_covered():
