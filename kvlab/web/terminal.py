@@ -1,6 +1,7 @@
 """Run the lab in a page: Textual in a worker of the browser, its terminal an xterm.js in the page.
 
-The worker sets `PageDriver.page`, calls `open_lab`, and passes each key with `PageDriver.current.receive`.
+The worker sets `PageDriver.page` and `opened`, calls `open_lab`, and passes each key with
+`PageDriver.current.receive`.
 """
 
 from __future__ import annotations
@@ -46,15 +47,23 @@ class PageDriver(Driver):
     current: ClassVar[PageDriver]
     page: ClassVar[Callable[[str], None]]
     """Shows text on the page's terminal."""
+    opened: ClassVar[Callable[[int], None]]
+    """Tells the page that the lab has gone on to our database of this chapter."""
     size: ClassVar[tuple[int, int]] = (120, 40)
 
     def __init__(self, app: App[Any], **options: Any) -> None:
         super().__init__(app, **options)
         PageDriver.current = self
         self.parser = XTermParser()
+        self._chapter: int | None = None  # of the last picture
 
     def write(self, data: str) -> None:
         type(self).page(data)
+        if isinstance(self._app, LabApp) and self._app.pane is not None:
+            chapter = self._app.driver.config.number
+            if chapter and self._chapter not in (None, chapter):
+                type(self).opened(chapter)
+            self._chapter = chapter
 
     def start_application_mode(self) -> None:
         self.write(BEGIN)

@@ -36,6 +36,7 @@ def test_lab_runs_in_a_page_without_threads(monkeypatch: pytest.MonkeyPatch, tmp
     async def visit() -> None:
         drawn: asyncio.Queue[str] = asyncio.Queue()
         monkeypatch.setattr(PageDriver, "page", drawn.put_nowait, raising=False)
+        monkeypatch.setattr(PageDriver, "opened", (opened := []).append, raising=False)
 
         async def shows(text: str) -> None:
             seen = ""
@@ -54,6 +55,7 @@ def test_lab_runs_in_a_page_without_threads(monkeypatch: pytest.MonkeyPatch, tmp
             await shows(text)
             PageDriver.current.receive(key)
         await lab
+        assert opened == []
 
     monkeypatch.setitem(sys.modules, "kvlab.lab.design.file_watcher", None)  # it imports what no page has
     monkeypatch.chdir(tmp_path)

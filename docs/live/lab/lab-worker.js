@@ -15,6 +15,7 @@ async function open({ stage, size, pieces, mydb }) {
     const python = await loadPython(["source", "lab"], (state) => self.postMessage(state), { env });
     const lab = python.pyimport("kvlab.web.terminal");
     lab.PageDriver.page = (text) => self.postMessage({ text });
+    lab.PageDriver.opened = (opened) => self.postMessage({ opened });
     lab.PageDriver.size = python.toPy(size);
     terminal = {
       receive: (keys) => lab.PageDriver.current?.receive(keys),

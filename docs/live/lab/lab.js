@@ -27,8 +27,7 @@ function codeFor(stage, asked) {
 class Lab extends HTMLElement {
   async connectedCallback() {
     if (this.terminal) return;
-    const stageLink = (stage) => `<a class="kv-reset" href="?stage=${stage}" ${stage === this.stage ? 'aria-current="page"' : ""}>${stage}</a>`;
-    this.innerHTML = `<nav class="kv-stages" aria-label="Chapters">Chapter ${CHAPTERS.map(stageLink).join("")}</nav>
+    this.innerHTML = `<nav class="kv-stages" aria-label="Chapters"></nav>
       <div class="kv-controls"><label class="kv-switch"><input type="checkbox" role="switch"><span>With my code</span></label>
         <span class="kv-whose"></span></div>
       <p class="kv-said" role="status">Loading the lab …</p><div class="kv-terminal"></div>
@@ -36,11 +35,9 @@ class Lab extends HTMLElement {
         .map(([name, keys]) => `<button type="button" class="kv-reset" data-keys="${keys}">${name}</button>`)
         .join("")}</div>`;
     this.querySelector(".kv-taps").addEventListener("click", ({ target }) => this.worker?.postMessage({ keys: target.dataset.keys }));
-    const [learn] = stopsOf(this.stage);
-    if (learn) this.querySelector(".kv-stages").append(link(learn.address, "kv-quiet", `Read chapter ${learn.chapter}`));
-    const mine = this.querySelector(".kv-switch input"), { code } = this;
-    Object.assign(mine, { checked: this.mine && code !== null, disabled: code === null });
-    mine.addEventListener("change", () => this.open(mine.checked ? code : null));
+    this.showChapter();
+    const mine = this.querySelector(".kv-switch input");
+    mine.addEventListener("change", () => this.open(mine.checked ? this.code : null));
     const [{ Terminal }, { FitAddon }] = await Promise.all([
       import(new URL("vendor/xterm.mjs", live).href),
       import(new URL("vendor/addon-fit.mjs", live).href),
@@ -58,21 +55,44 @@ class Lab extends HTMLElement {
     const fit = new FitAddon();
     this.terminal.loadAddon(fit);
     this.terminal.open(this.querySelector(".kv-terminal"));
-    // Ctrl-C ends the lab in a terminal. In a browser, it copies.
-    this.terminal.attachCustomKeyEventHandler(({ ctrlKey, key }) => !(ctrlKey && key.toLowerCase() === "c"));
+    // Ctrl-C ends the lab in a terminal. In a browser, it copies. And Tab moves the focus, because here the lab has no lesson.
+    this.terminal.attachCustomKeyEventHandler(({ ctrlKey, key }) => key !== "Tab" && !(ctrlKey && key.toLowerCase() === "c"));
     fit.fit();
     new ResizeObserver(() => fit.fit()).observe(this);
     this.scrollIntoView({ block: "end" }); // all of it: over the lab, the mouse wheel is the lab's
     this.terminal.onData((keys) => this.worker?.postMessage({ keys }));
     this.terminal.onResize(({ cols, rows }) => this.worker?.postMessage({ size: [cols, rows] }));
-    this.open(mine.checked ? code : null);
+    this.open(mine.checked ? this.code : null);
   }
 
-  /** Start the lab with the reader's `code`, or with our own if it's null. Say whose it is. */
-  open(code) {
+  /** Mark the lab's chapter, link to its lesson, and offer the reader's code of it. */
+  showChapter() {
+    const stageLink = (stage) => `<a class="kv-reset" href="?stage=${stage}" ${stage === this.stage ? 'aria-current="page"' : ""}>${stage}</a>`;
+    const stages = this.querySelector(".kv-stages"), [learn] = stopsOf(this.stage);
+    stages.innerHTML = `Chapter ${CHAPTERS.map(stageLink).join("")}`;
+    if (learn) stages.append(link(learn.address, "kv-quiet", `Read chapter ${learn.chapter}`));
+    Object.assign(this.querySelector(".kv-switch input"), { checked: this.mine && this.code !== null, disabled: this.code === null });
+  }
+
+  /** The reader has opened another chapter inside the lab. That runs our code. */
+  follow(stage) {
+    const asked = new URLSearchParams({ stage });
+    history.replaceState(null, "", `?${asked}`);
+    Object.assign(this, { stage, mine: false, code: codeFor(stage, asked) });
+    this.showChapter();
+    this.sayWhose(null);
+    this.hear({ state: "ready" });
+  }
+
+  sayWhose(code) {
     this.firstKeys = code?.mydb ? "w to write a cart and g to read it" : "Enter for the next step";
     const passing = this.code ? "" : ` <a href="../exercises/?chapter=${buildKey(this.stage)}">Write some</a>, and yours runs here.`;
     this.querySelector(".kv-whose").innerHTML = code ? inWords(code) : `All servers run kvlab's code.${passing}`;
+  }
+
+  /** Start the lab with the reader's `code`, or with our own if it's null. */
+  open(code) {
+    this.sayWhose(code);
     this.worker?.terminate();
     this.terminal.reset();
     const fail = (error) => this.say(`The lab ended: ${error}. Reload the page to try again.`);
@@ -82,13 +102,14 @@ class Lab extends HTMLElement {
     this.terminal.focus();
   }
 
-  hear({ text, state, loaded, total }) {
+  hear({ text, opened, state, loaded, total }) {
+    if (opened) return this.follow(opened);
     if (text !== undefined) return this.terminal.write(text);
     this.say(
       {
         loading: `Loading the lab: ${megabytes(loaded)} of ${megabytes(total)} MB`,
         starting: "Starting the lab …",
-        ready: `Click into the lab, and press ${this.firstKeys}. A click on a server kills it. ? shows the keys.`,
+        ready: `Click into the lab, and press ${this.firstKeys}. A click on a server kills it. ? shows the keys, and Tab leaves the lab.`,
         ended: "The lab has ended. Reload the page to open it again.",
       }[state],
     );

@@ -9,6 +9,7 @@ from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.format_values import fit
 from kvlab.lab.drawing.theme import ACCENT, DEAD, DIM, TEXT
 from kvlab.lab.tabs.view_model import View
+from kvlab.system import IN_BROWSER
 
 COLUMN = 39
 """Columns for a key and its help, in the list of all keys."""
@@ -45,7 +46,10 @@ IN_THE_LAB = (
     TABS,
     ("space", "Stop time. Then b goes back, and n goes on."),
     PALETTE,
-    ("Tab", "Go to the lesson, and on to your code."),
+    (
+        "Tab",
+        "Leave the lab, for the page around it." if IN_BROWSER else "Go to the lesson, and on to your code.",
+    ),
     ("Esc", "Go back, up to the list of chapters."),
 )
 WITH_A_DESIGN = (
@@ -142,7 +146,8 @@ def _explained(action: actions.Action, view: View) -> str:
 def _all_keys(view: View) -> list[tuple[str, str, bool]]:
     """Return each row: its keys, its help, and whether any of them works now."""
     rows = []
-    for text, same in groupby(actions.help_order(view), lambda action: action.help):
+    shown = [one for one in actions.help_order(view) if not (IN_BROWSER and one.key == "tab")]
+    for text, same in groupby(shown, lambda action: action.help):
         group = list(same)
         keys = [one.shown_key or one.key for one in group]
         names = " ".join(keys) if len(keys) < 3 else f"{keys[0]} to {keys[-1]}"
