@@ -149,6 +149,11 @@ def test_lessons_guess_is_not_asked_again(phone):
     phone.locator("kv-guess").get_by_role("button", name="milk").click()
     phone.reload()
     expect(phone.locator("kv-guess")).to_contain_text("Surprised? The answer: missing.")
+    phone.emulate_media(reduced_motion="reduce")
+    phone.locator("kv-guess").get_by_role("button", name="missing").click()
+    expect(phone.locator("kv-guess b")).to_have_text(
+        "Your guess was: milk. The answer: missing.", timeout=PATIENCE_MS
+    )
     follow(phone, "Guess 4 more")
     is_at(phone, Stop(5, Step.LEARN))
     button(phone, "Ask me").click()

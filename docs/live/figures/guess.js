@@ -31,21 +31,23 @@ class KvGuess extends HTMLElement {
 
   press(chosen) {
     this.chosen = chosen.textContent;
+    this.guess ??= guessed(this.chapter) ?? this.chosen; // only the first choice is a guess
     for (const button of this.buttons) button.setAttribute("aria-pressed", String(button === chosen));
   }
 
   /** Let the cluster answer. */
   choose(chosen) {
     this.press(chosen);
-    if (guessed(this.chapter) === null) keepGuess(this.chapter, this.chosen); // only the first one is a guess
+    if (guessed(this.chapter) === null) keepGuess(this.chapter, this.guess);
     this.lastElementChild.textContent = "Let's see …";
     this.film.playFrom(0);
   }
 
   /** Say what happened, and whether the reader expected it. */
   tell() {
-    const { answer, told } = this.recorded,
-      said = this.chosen === answer ? "You knew it" : "Surprised? The answer";
+    const { answer, told } = this.recorded;
+    let said = this.guess === answer ? "You knew it" : "Surprised? The answer";
+    if (this.chosen !== this.guess) said = `Your guess was: ${escapeHtml(this.guess)}. The answer`;
     for (const button of this.buttons) button.classList.toggle("kv-right", button.textContent === answer);
     this.lastElementChild.innerHTML = `<b>${said}: ${escapeHtml(answer)}.</b> ${told.map(marked).join(" ")} `;
     const optional = Object.assign(document.createElement("span"), { className: "kv-optional" });
