@@ -149,12 +149,19 @@ function contentType(file, response) {
   return response.headers.get("Content-Type") ?? "";
 }
 
+/** Return whether a stored file is of this book. Another book may be in a folder below ours. */
+function isOurs({ url }) {
+  if (!url.startsWith(root.href)) return false;
+  const [folder, ...rest] = url.slice(root.href.length).split("/");
+  return !rest.length || [...files.keys()].some((path) => path.startsWith(`${folder}/`));
+}
+
 /** Call `act` with each entry of ours in the shared caches, its cache, and the name of the cache that replaces it. */
 async function withShared(act) {
   for (const [name, successor] of Object.entries(SHARED)) {
     if (!(await caches.has(name))) continue;
     const cache = await caches.open(name);
-    const ours = (await cache.keys()).filter((request) => request.url.startsWith(root.href));
+    const ours = (await cache.keys()).filter(isOurs);
     for (const request of ours) await act(request, cache, successor);
   }
 }

@@ -188,6 +188,14 @@ def test_removing_a_copy_leaves_the_work_and_the_other_course(page: Page, host: 
     assert (lesson(page), lesson(page, "course/autumn/lesson/")) == ("first", "autumn")
 
 
+def test_a_course_leaves_the_old_copy_of_a_course_in_a_folder_below_it(page: Page) -> None:
+    paths = ["lesson/index.html?old", "autumn/lesson/index.html?old"]
+    for path in paths:
+        page.evaluate("async (path) => (await caches.open('kvlab-book')).put(path, new Response())", path)
+    keep(page)
+    assert [page.evaluate(IS_STORED, path) for path in paths] == [False, True]
+
+
 @pytest.mark.parametrize("released", [False, True])
 def test_a_copy_works_until_its_update_is_whole(page: Page, host: Host, course: Path, released: bool) -> None:
     old_engine = build(course)
