@@ -1,7 +1,7 @@
 // The reader's own database: one file for each chapter, which begins as a copy. The finale's optional steps count on from 10.
 // A copy is stored with the first change, so a look at a later chapter leaves nothing behind.
 import { MYDB, MYDB_STEPS, OPTIONAL_STEPS } from "./chapters.js";
-import { isDone, kept } from "./work.js";
+import { hasEverPassed, kept } from "./work.js";
 
 export const OURS = "ours"; // as `copyOf`: see work.js
 
@@ -11,7 +11,7 @@ const numberOf = (key) => MYDB_STEPS.indexOf(key) + 1;
 export function ownFile(chapter) {
   const key = MYDB_STEPS[chapter - 1];
   if (!key) return undefined;
-  const { text, origin } = kept(key), isOnlyACopy = text === origin?.text && !isDone(key, "build");
+  const { text, origin } = kept(key), isOnlyACopy = text === origin?.text && !hasEverPassed(key);
   return text === undefined || isOnlyACopy ? undefined : { chapter, key, text };
 }
 
@@ -25,7 +25,7 @@ export function stepsIn(key) {
 
 /** Return the reader's newest finished file, as kvlab/course/progress/newest_file.py does. It has no work of the step `without`. */
 export function newestFile(without = "") {
-  const passed = OPTIONAL_STEPS.filter((key) => isDone(key, "build") && !stepsIn(key).includes(without));
+  const passed = OPTIONAL_STEPS.filter((key) => hasEverPassed(key) && !stepsIn(key).includes(without));
   const files = passed.map((key) => ownFile(numberOf(key))).filter(Boolean);
   const isContinued = ({ key }) => files.some((other) => kept(other.key).copyOf === key);
   return files.findLast((file) => !isContinued(file)) ?? files.at(-1) ?? ownFile(MYDB.length);

@@ -3,6 +3,7 @@
 // later the real database.
 import { addButtons } from "./figures/run.js";
 import { keepPlace } from "./place.js";
+import { changedShared } from "./storage.js";
 import { takeTrackFromAddress } from "./track.js";
 
 const here = new URL("./", import.meta.url);
@@ -25,7 +26,13 @@ async function enliven(figure) {
   figure.prepend(element);
 }
 
+function lookForSharedWork() {
+  if (changedShared().length) import("./shared-work.js").then(({ offerSharedWork }) => offerSharedWork());
+}
+
 takeTrackFromAddress();
+lookForSharedWork();
+addEventListener("focus", lookForSharedWork); // the reader may come from a tab that was open before an update
 keepPlace(document.querySelector("article"));
 Promise.allSettled([...document.querySelectorAll("[data-figure]")].map(enliven));
 const guess = document.querySelector("[data-guess]");

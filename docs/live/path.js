@@ -2,7 +2,7 @@
 // tests/site/test_navigation.py compares the two.
 import { MYDB, OPTIONAL_STEPS } from "./chapters.js";
 import { PATH, WORDS } from "./stops.js";
-import { notePlace, progress } from "./work.js";
+import { hasChangedSincePass, isDone, notePlace, progress } from "./work.js";
 
 export const ROOT = new URL("../", import.meta.url);
 
@@ -11,7 +11,15 @@ export const buildOf = (chapter) => PATH.find((stop) => stop.chapter === chapter
 
 const has = (lines, start) => lines.some((line) => `${line} `.startsWith(`${start} `));
 
-export const isStopDone = (stop, lines = progress()) => stop.marks.some((mark) => has(lines, mark));
+const isDoneIn = (stop, lines) => stop.marks.some((mark) => has(lines, mark));
+
+/** Return whether a step shows as done. A pass whose file has changed doesn't, but it still counts for the reader's place. */
+export const isStopDone = (stop) => stop.marks.some((mark) => isDone(...mark.split(" ")));
+
+function stillHolds(line) {
+  const [key, word] = line.split(" ");
+  return word !== "build" || !hasChangedSincePass(key);
+}
 
 /** Return the step that a line of the progress is about, such as "5 break". A project's line is about none. */
 export function stopOf(line, lines = progress()) {
@@ -20,7 +28,7 @@ export function stopOf(line, lines = progress()) {
   if (OPTIONAL_STEPS.includes(key)) return word === "build" ? FINALE : undefined;
   if (MYDB.includes(key)) return WORDS[word] === "Build" ? buildOf(MYDB.indexOf(key) + 1) : undefined;
   const isMeant = (stop) => stop.key === key && (stop.step === "Repair" || stop.step === WORDS[word]);
-  const isReached = (stop) => !stop.againAfter || has(lines, `${stop.chapter} at ${stop.at}`) || isStopDone(buildOf(stop.againAfter), lines);
+  const isReached = (stop) => !stop.againAfter || has(lines, `${stop.chapter} at ${stop.at}`) || isDoneIn(buildOf(stop.againAfter), lines);
   return PATH.findLast((stop) => isMeant(stop) && isReached(stop));
 }
 
@@ -51,9 +59,9 @@ function leadsOn({ here, isDone, on, skip }, stop, word) {
 
 /** If the reader only looks back at `here`, the cases before their `own` place aren't offered again. */
 function wayFrom(here, own, lines) {
-  const isDone = isStopDone(here, lines);
+  const isDone = isDoneIn(here, lines);
   const isLeftOut = (stop) => stop.step === "Repair" && PATH.indexOf(stop) < PATH.indexOf(own);
-  const [following, beyond] = PATH.slice(PATH.indexOf(here) + 1).filter((stop) => !isStopDone(stop, lines) && !isLeftOut(stop));
+  const [following, beyond] = PATH.slice(PATH.indexOf(here) + 1).filter((stop) => !isDoneIn(stop, lines) && !isLeftOut(stop));
   const sentence = isDone ? `${here.title} is done.` : here.title;
   return { here, isDone, following, beyond, sentence, on: isDone ? following : here, skip: isDone ? beyond : following };
 }
@@ -61,12 +69,12 @@ function wayFrom(here, own, lines) {
 /** Return the way from this step, or else from the reader's place: `on` is the step to do now, and `skip` the one after it. */
 export function way(from, lines = progress()) {
   const own = place(lines);
-  return wayFrom(from ?? own, own, lines);
+  return wayFrom(from ?? own, own, lines.filter(stillHolds));
 }
 
 /** Note that the reader has chosen to go on at this step. At one that is done, they only look. */
 export function goTo(stop) {
-  if (isStopDone(stop)) return;
+  if (isDoneIn(stop, progress())) return;
   const hasOnlyPlayed = progress().every((line) => line.split(" ")[1] === "break" || !stopOf(line)); // then any other line would move the place
   if (hasOnlyPlayed || place(progress()) !== stop) notePlace(stop.chapter, "at", stop.at);
 }

@@ -1,7 +1,7 @@
 // What the reader writes in Build: their own database, or pieces of ours. It follows `track_of` in kvlab/course/curriculum.py.
 import { MYDB } from "./chapters.js";
 import { TRACKS, WHICH_TRACK, WORDS } from "./stops.js";
-import { isDone, kept, noteOf, notePlace } from "./work.js";
+import { isNoted, kept, noteOf, notePlace } from "./work.js";
 
 const element = (tag, properties) => Object.assign(document.createElement(tag), properties);
 
@@ -9,7 +9,7 @@ export const chosenTrack = () => noteOf("build", "with");
 const choose = (name) => notePlace("build", "with", name);
 
 const hasBegunPiece = (chapter) =>
-  kept(chapter).text !== undefined || Object.keys(WORDS).some((word) => WORDS[word] === "Build" && isDone(chapter, word));
+  kept(chapter).text !== undefined || Object.keys(WORDS).some((word) => WORDS[word] === "Build" && isNoted(chapter, word));
 
 /** Return "mydb" or "pieces". A reader who has begun the pieces is "undecided" until they choose. */
 export const track = () => chosenTrack() || (MYDB.some((_, before) => hasBegunPiece(before + 1)) ? "undecided" : "mydb");

@@ -1,9 +1,11 @@
 // What the reader did in the exercises. It's kept in this browser: for each chapter its work and its earlier versions,
 // and one entry for the progress.
 import { ABOUT, CASES, EXAMPLES, MYDB_STEPS, PROJECTS, SPLIT_FROM, UNFINISHED } from "./chapters.js";
+import { fingerprint, onStored, store, stored } from "./storage.js";
 
-const PROGRESS = "kvlab-progress", REPLACED = "kvlab-replaced";
-const entry = (chapter) => `kvlab-exercise-${chapter}`;
+export const PROGRESS = "kvlab-progress";
+const REPLACED = "kvlab-replaced";
+export const entry = (chapter) => `kvlab-exercise-${chapter}`;
 const earlierEntry = (chapter) => `kvlab-earlier-${chapter}`;
 
 export const CHAPTERS = Object.keys(ABOUT).map(Number);
@@ -11,21 +13,13 @@ export const EXERCISES = [...CHAPTERS, ...PROJECTS, ...CASES, ...MYDB_STEPS]; //
 export const designKey = (name) => `design-${name}`; // each example of the workbench keeps its own text
 export const designOf = (key) => String(key).replace(/^design-/, "");
 export const DESIGNS = [...EXAMPLES, ...UNFINISHED].map(designKey);
-const WRITABLE = [...EXERCISES, ...DESIGNS];
+export const WRITABLE = [...EXERCISES, ...DESIGNS];
 export const NOT_SAVED = "Not saved: this browser can't store it. Download your work before you leave.";
 export const NO_ROOM = "This browser can't store that much, so nothing has changed here.";
 
 /** Texts that the browser didn't store, because its storage is full or blocked, and what each should have replaced. */
 const unsaved = new Map();
 const warn = (event) => event.preventDefault(); // the browser asks before it closes the page
-
-export function stored(name) {
-  try {
-    return localStorage.getItem(name);
-  } catch {
-    return null; // the browser doesn't allow it
-  }
-}
 
 /** Return a text, also if only this page has it. But if another page has stored a newer one, return that. */
 function read(name) {
@@ -46,8 +40,7 @@ function askToPersist() {
 /** Store a text, or remove it if it's null. Return whether the browser has done so. */
 function write(name, text) {
   try {
-    if (text === null) localStorage.removeItem(name);
-    else localStorage.setItem(name, text);
+    store(name, text);
     unsaved.delete(name);
   } catch {
     unsaved.set(name, { text, old: stored(name) });
@@ -62,10 +55,9 @@ function write(name, text) {
  * a workspace: `folder` and `file`. A step of mydb also has its `origin`, and whether the reader `prefersOurs`: see mydb.js.
  * An optional step that began with the reader's file of another one has that step's key as `copyOf`. With our file, it's "ours".
  * Its `checkpoint` is the file at the last new milestone, as JSON: see Checkpoint in kvlab/course/verdict.py.
+ * After a pass, `passedAs` is the fingerprint of that text, and `changedSincePass` says that `text` is another one.
  */
 export const kept = (chapter) => JSON.parse(read(entry(chapter))) ?? {};
-
-export const hasChangedSincePass = (chapter) => isDone(chapter, "build") && Boolean(kept(chapter).changedSincePass);
 
 /** What this page has changed in each chapter, and no other page has replaced yet. */
 const changedHere = new Map();
@@ -74,7 +66,14 @@ const changedHere = new Map();
 export function keep(chapter, change) {
   askToPersist();
   changedHere.set(chapter, { ...changedHere.get(chapter), ...change });
-  return write(entry(chapter), JSON.stringify({ ...kept(chapter), ...change }));
+  const before = kept(chapter), after = { ...before, ...change };
+  if (after.text !== before.text && hasEverPassed(chapter)) {
+    if (!before.changedSincePass) after.passedAs = fingerprint(before.text);
+    after.changedSincePass = fingerprint(after.text) !== after.passedAs;
+  }
+  const isStored = write(entry(chapter), JSON.stringify(after));
+  if (Boolean(after.changedSincePass) !== Boolean(before.changedSincePass)) dispatchEvent(new Event("kv-noted"));
+  return isStored;
 }
 
 /**
@@ -86,10 +85,10 @@ export function watch(chapter, callback) {
     const mine = changedHere.get(chapter) ?? {}, lost = onlyIn(mine, kept(chapter));
     changedHere.set(chapter, onlyIn(mine, lost));
     for (const { field, text } of earlier(chapter)) if (lost[field] === text) delete lost[field]; // the other page has kept it
-    setAside(chapter, lost, "a change in another tab");
+    setAside(chapter, { ...lost, checkpoint: mine.checkpoint }, "a change in another tab");
     callback(kept(chapter));
   }
-  addEventListener("storage", ({ key }) => key === entry(chapter) && follow());
+  onStored(entry(chapter), follow);
   addEventListener("pageshow", ({ persisted }) => persisted && follow());
 }
 
@@ -98,8 +97,26 @@ export const progress = () => (read(PROGRESS) ?? "").split("\n").filter(Boolean)
 
 const isAbout = (line, chapter, exercise) => `${line} `.startsWith(`${chapter} ${exercise} `);
 
-/** Return whether this exercise is in the progress. */
-export const isDone = (chapter, exercise) => progress().some((line) => isAbout(line, chapter, exercise));
+/** Return whether this exercise is in the progress. Its file may have changed since. */
+export const isNoted = (chapter, exercise) => progress().some((line) => isAbout(line, chapter, exercise));
+
+export const hasEverPassed = (chapter) => isNoted(chapter, "build");
+export const hasChangedSincePass = (chapter) => hasEverPassed(chapter) && Boolean(kept(chapter).changedSincePass);
+
+/** Return whether this exercise counts as done. A file that has changed since it passed doesn't. */
+export const isDone = (chapter, exercise) => isNoted(chapter, exercise) && !(exercise === "build" && hasChangedSincePass(chapter));
+
+/** The note of a pass that no longer holds, in a workspace's kvlab.txt. */
+export const CHANGED_NOTE = "file=another";
+
+/** Save that this text has passed. The reader may have changed it during the check. */
+export function notePass(chapter, text, details = "") {
+  keep(chapter, { passedAs: fingerprint(text), changedSincePass: (kept(chapter).text ?? text) !== text });
+  note(chapter, "build", details);
+}
+
+/** Save that the text that is here isn't the one that has passed. */
+export const revokePass = (chapter) => keep(chapter, { passedAs: undefined, changedSincePass: true });
 
 /** Return the note of an exercise, or "". */
 export function noteOf(chapter, exercise) {
@@ -160,7 +177,7 @@ export function notePlace(chapter, word, text = "") {
 /** Store a text whose loss needn't keep the page from closing. Return whether the browser has done so. */
 export function tryToWrite(name, text) {
   try {
-    localStorage.setItem(name, text);
+    store(name, text);
     return true;
   } catch (error) {
     console.info(`${name} was not kept: ${error.message}`);
@@ -176,7 +193,10 @@ export function tryToWrite(name, text) {
 /** The fields with the reader's work, and where version 0.2.0 kept the one version before a reset. */
 const FIELDS = { text: "before", scenario: "scenarioBefore" };
 
-/** Return a chapter's earlier versions, the oldest first: each with its `field`, `text`, `why` it was replaced, and `at`. */
+/**
+ * Return a chapter's earlier versions, the oldest first: each with its `field`, `text`, `why` it was replaced, and `at`.
+ * A text of mydb also has its `checkpoint` and `copyOf`.
+ */
 export function earlier(chapter) {
   const work = kept(chapter),
     old = Object.entries(FIELDS).map(([field, before]) => ({ field, text: work[before], why: "a reset" }));
@@ -187,7 +207,9 @@ const withoutWork = (versions, work) => versions.filter(({ field, text }) => tex
 
 /** Add this work to a chapter's earlier versions. Return whether the browser has stored them. */
 function setAside(chapter, work, why) {
-  const added = Object.keys(FIELDS).filter((field) => work[field]).map((field) => ({ field, text: work[field], why, at: Date.now() }));
+  const { checkpoint, copyOf } = work;
+  const version = (field) => ({ field, text: work[field], why, at: Date.now(), checkpoint, copyOf });
+  const added = Object.keys(FIELDS).filter((field) => work[field]).map(version);
   return !added.length || write(earlierEntry(chapter), JSON.stringify([...withoutWork(earlier(chapter), work), ...added]));
 }
 
@@ -205,7 +227,7 @@ export function replace(chapter, change, why, starter) {
   const now = kept(chapter), there = JSON.parse(stored(entry(chapter))) ?? {},
     lost = Object.keys(FIELDS).filter((field) => field in change && ![starter, change[field]].includes(now[field]));
   const waited = unsaved.get(earlierEntry(chapter));
-  const copied = setAside(chapter, Object.fromEntries(lost.map((field) => [field, now[field]])), why);
+  const copied = setAside(chapter, { ...Object.fromEntries(lost.map((field) => [field, now[field]])), checkpoint: now.checkpoint, copyOf: now.copyOf }, why);
   if (!copied && lost.some((field) => there[field] && there[field] !== starter)) {
     if (waited) unsaved.set(earlierEntry(chapter), waited);
     else write(earlierEntry(chapter), stored(earlierEntry(chapter))); // no copy waits to be stored
@@ -221,7 +243,7 @@ export function replace(chapter, change, why, starter) {
 /** Return the reader's code for a cluster of this stage: {stage, pieces}, with the text of each piece that passes. */
 export function ownCode(stage) {
   const here = (chapter) => ABOUT[chapter].stages.includes(stage),
-    passes = CHAPTERS.filter((chapter) => here(chapter) && isDone(chapter, "build") && kept(chapter).text !== undefined);
+    passes = CHAPTERS.filter((chapter) => here(chapter) && hasEverPassed(chapter) && kept(chapter).text !== undefined);
   return passes.length ? { stage, pieces: Object.fromEntries(passes.map((chapter) => [chapter, kept(chapter).text])) } : null;
 }
 
@@ -236,6 +258,18 @@ export function whose({ pieces }) {
 const WORK = [PROGRESS, ...WRITABLE.map(entry)];
 const copyOf = (names) => names.map((name) => [name, read(name)]);
 
+/** Return whether this entry is progress that belongs to no exercise's entry. */
+export const isLoose = (name) => /^kvlab-(guess-[\w-]+|game-[\w-]+|card|challenge)$/.test(name);
+
+const listed = (items) => [items.slice(0, -1).join(", "), items.at(-1)].filter(Boolean).join(" and ");
+
+/** Name these exercises, as in "step mydb-1, and chapters 3 and 4". */
+export function inWords(keys) {
+  const some = (kind, found) => (found.length ? [`${kind}${found.length > 1 ? "s" : ""} ${listed(found)}`] : []);
+  const kinds = Object.entries({ step: MYDB_STEPS, chapter: CHAPTERS, project: PROJECTS, case: CASES, design: DESIGNS });
+  return kinds.flatMap(([kind, all]) => some(kind, keys.filter((key) => all.includes(key)).map(designOf))).join(", and ");
+}
+
 /** Return what has replaced the reader's work, in words, or "". */
 export const replaced = () => JSON.parse(read(REPLACED))?.said ?? "";
 
@@ -248,11 +282,11 @@ const onlyIn = (work, other) => Object.fromEntries(Object.entries(work).filter((
 /**
  * Do all of `change`, or nothing if the browser can't store all of it. Return whether it's done. Keeps a copy of all work
  * for `undo`, and `said` tells the reader what has replaced it. The next change replaces that copy, so each text also
- * becomes an earlier version.
+ * becomes an earlier version. `loose` names the other entries that it may change.
  */
-function whole(said, why, change) {
-  const before = copyOf([REPLACED, ...WORK, ...WRITABLE.map(earlierEntry)]),
-    work = Object.fromEntries(copyOf(WORK)),
+function whole(said, why, loose, change) {
+  const before = copyOf([REPLACED, ...WORK, ...loose, ...WRITABLE.map(earlierEntry)]),
+    work = Object.fromEntries(copyOf([...WORK, ...loose])),
     last = JSON.parse(read(REPLACED))?.work;
   for (const chapter of WRITABLE) {
     const versions = earlier(chapter);
@@ -263,33 +297,90 @@ function whole(said, why, change) {
   }
   change();
   for (const chapter of WRITABLE) {
-    setAside(chapter, onlyIn(workIn(work, chapter), kept(chapter)), why);
+    const old = workIn(work, chapter);
+    setAside(chapter, { ...onlyIn(old, kept(chapter)), checkpoint: old.checkpoint, copyOf: old.copyOf }, why);
     tidy(chapter);
   }
-  const changed = WORK.some((name) => read(name) !== work[name]); // the same file again must not cost the way back
+  const changed = Object.keys(work).some((name) => read(name) !== work[name]); // the same file again must not cost the way back
   write(REPLACED, JSON.stringify({ said, work: changed || !last ? work : last }));
   if (!unsaved.size) return true;
-  for (const [name] of before) write(name, null); // makes room for what was there
-  for (const [name, text] of before) write(name, text);
+  const touched = before.filter(([name, text]) => read(name) !== text);
+  for (const [name] of touched) write(name, null); // makes room for what was there
+  for (const [name, text] of touched) write(name, text);
   return false;
 }
 
-/** Add work from a file: `chapters` and `progress`. Return whether the browser has stored it all. */
-export const add = ({ chapters, progress }, said) =>
-  whole(said, "you loaded a file", () => {
-    const done = (read(PROGRESS) ?? "").split("\n");
-    for (const { number, ...work } of chapters) keep(number, work.text === kept(number).text ? work : { copyOf: undefined, ...work, origin: undefined, checkpoint: undefined });
-    for (const line of progress.filter((line) => !done.includes(line))) {
-      const [chapter, exercise, ...text] = line.split(" ");
-      const hasMoreTips = exercise === "hint" && Number(noteOf(chapter, exercise)) > Number(text[0]);
-      if (exercise === "hint" && MYDB_STEPS.includes(chapter)) noteTips(chapter, text.join(" "));
-      else if (!hasMoreTips) note(chapter, exercise, text.join(" "));
+/** Add the work on one exercise. What belongs to a text only comes together with that text. */
+function addExercise({ number, earlier: versions = [], origin, checkpoint, copyOf, changedSincePass, ...work }) {
+  const now = kept(number);
+  const reached = (json) => JSON.parse(json || "{}").passed?.length ?? -1;
+  if (work.text === undefined) keep(number, work);
+  else if (work.text !== now.text) keep(number, { ...work, origin, checkpoint, copyOf });
+  else {
+    const further = reached(checkpoint) > reached(now.checkpoint) ? checkpoint : now.checkpoint;
+    keep(number, { ...work, origin: now.origin ?? origin, checkpoint: further, copyOf: copyOf ?? now.copyOf });
+  }
+  const unknown = versions.filter(({ field, text }) => !earlier(number).some((one) => one.field === field && one.text === text));
+  if (unknown.length) write(earlierEntry(number), JSON.stringify([...unknown, ...earlier(number)]));
+}
+
+/** Add a line of the progress. A pass that `holds` is about the code that is here now. */
+function addLine(line, holds) {
+  const [chapter, exercise, ...words] = line.split(" "), text = words.join(" ");
+  if (exercise === "build") {
+    if (holds(chapter) && text !== CHANGED_NOTE) notePass(chapter, kept(chapter).text, text);
+    else if (!hasEverPassed(chapter)) {
+      revokePass(chapter);
+      note(chapter, "build");
     }
+  } else if (exercise === "hint" && MYDB_STEPS.includes(chapter)) noteTips(chapter, text);
+  else if (exercise === "hint" && Number(noteOf(chapter, exercise)) > Number(words[0])) return;
+  else if (!progress().includes(line)) note(chapter, exercise, text);
+}
+
+/** Return the texts of the code that a card, or a result of the challenge, is about. */
+function codeOf(json) {
+  const { code, text } = JSON.parse(json);
+  return code?.pieces ? Object.values(code.pieces) : [code?.text ?? text];
+}
+
+/** Return how much a card or a result of the challenge is worth keeping. One of code that isn't here is worth least. */
+function worthOf(json) {
+  try {
+    const isCurrent = codeOf(json).every((text) => text && EXERCISES.some((key) => kept(key).text === text));
+    const { card, result } = JSON.parse(json);
+    if (!isCurrent) return 0;
+    if (card) return 1 + card.days + Object.keys(card.passed_groups).length;
+    return result ? 2 : 1;
+  } catch {
+    return -1; // there is none, or it's damaged
+  }
+}
+
+/** Add a loose entry. A guess or an unfinished game that is here already stays. */
+function addEntry(name, text) {
+  const isResult = ["kvlab-card", "kvlab-challenge"].includes(name);
+  if (isResult ? worthOf(text) > worthOf(read(name)) : !read(name)) write(name, text);
+}
+
+/**
+ * Add work from elsewhere: `chapters`, `progress` and loose `entries`. Return whether the browser has stored it all.
+ * A pass is about the text that comes with it, or else about the text here if `passesHold`.
+ */
+export function add({ chapters, progress: lines, entries, passesHold = false }, said) {
+  const loose = Object.keys(entries).filter(isLoose);
+  const textOf = (key) => chapters.find(({ number }) => String(number) === key)?.text;
+  return whole(said, "you loaded a file", loose, () => {
+    for (const work of chapters) addExercise(work);
+    for (const line of lines) addLine(line, (key) => passesHold || textOf(key) === kept(key).text);
+    for (const name of loose) addEntry(name, entries[name]);
   });
+}
 
 /** Go back to the work before `add`. A second call brings the other work back. Return whether the browser could store it. */
-export const undo = (said) =>
-  whole(said, "Undo", () => {
-    const { work } = JSON.parse(read(REPLACED));
+export function undo(said) {
+  const { work } = JSON.parse(read(REPLACED));
+  return whole(said, "Undo", Object.keys(work).filter(isLoose), () => {
     for (const [name, text] of Object.entries(work)) write(name, text);
   });
+}

@@ -6,32 +6,24 @@ the page ends the worker and starts another one, and the figures live on.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
 import msgspec
 
-from kvlab.course import breaking, measuring, predict, workspace_zip
-from kvlab.course.catalog import exercises, find_exercise, missing_feature_error
+from kvlab.course import breaking, measuring, predict
+from kvlab.course.catalog import find_exercise, missing_feature_error
 from kvlab.course.chapters import Chapter
-from kvlab.course.curriculum import Noted
-from kvlab.course.digests import names_code
-from kvlab.course.exercise_interface import Exercise
 from kvlab.course.pieces import loader
-from kvlab.course.progress.file import FROM, PROGRESS, done_in
-from kvlab.course.progress.newest_file import OURS, copied_from
-from kvlab.course.released_files import is_given, is_starter
 from kvlab.course.runner import piece_checker
 from kvlab.course.runner.job import CheckOptions
 from kvlab.course.verdict import Check, Key
-from kvlab.design.examples import EXAMPLES, UNFINISHED
-from kvlab.errors import KvlabError, UserError
+from kvlab.errors import KvlabError
 from kvlab.script.parse import ScriptError
 from kvlab.script.validate import read_scenario
-from kvlab.text.textfile import text_of
 from kvlab.text.wrapping import UNBROKEN, rewrapped, sentences
+from kvlab.web import saved_work
 from kvlab.web.verdict_view import (
     COLUMNS,
     first_failure_lines,
@@ -159,49 +151,6 @@ class Exercises:
         }
         return {"lines": [(line, "") for line in lines], "curve": curve}
 
-    def unpack(self, file: str) -> dict[str, Any]:
-        """Return the work in a zipped workspace, or in a single piece. Unchanged starters stay out."""
-        path, known = Path(file), exercises().values()
-        single = next((of for of in known if re.split(r"\W", path.name)[0] == of.module), None)
-        if path.suffix == ".py" and single is not None:
-            files = {f"{single.place}/{single.piece}": path.read_bytes(), PROGRESS: b""}
-        elif path.suffix == ".py":
-            every = ", ".join(of.piece for of in known)
-            raise UserError(f"{path.name} isn't a file of this course. They are {every}")
-        else:
-            files = workspace_zip.read(path)
-        found, done = [], done_in(text_of(files[PROGRESS]))
-        for of in known:
-            work = {"number": of.key, "file": of.piece, "folder": Path(of.place).name}
-            has_level = of.breaks or of.has_level
-            names = {"text": of.piece} | ({"scenario": "break.scenario"} if has_level else {})
-            for key, name in names.items():
-                place = f"{of.place}/{name}"
-                if place in files and _is_work(of, name, text := text_of(files[place]), done):
-                    work[key] = text
-            is_an_optional_step = of.starts_as_copy and of.optional
-            if "text" in work and is_an_optional_step and (origin := _copy_of(str(of.key), done)):
-                work["copyOf"] = origin
-            if "text" in work or "scenario" in work:
-                found.append(work)
-        for name in (*EXAMPLES, *UNFINISHED):
-            if (design := files.get(f"{workspace_zip.WORKBENCH}/{name}.py")) is not None:
-                found.append({"number": f"design-{name}", "text": text_of(design), "isExample": False})
-        lines = [f"{key} {word} {note}".rstrip() for (key, word), note in done.items() if word != FROM]
-        return {"progress": lines, "chapters": found}
-
-
-def _copy_of(name: str, noted: Noted) -> str:
-    """Return what an optional step's file began as, in the words of docs/live/work.js, or ""."""
-    return OURS if OURS in noted.get((name, FROM), "").split() else copied_from(name, noted)
-
-
-def _is_work(of: Exercise, name: str, text: str, noted: Noted) -> bool:
-    """Return whether the reader has written this file. A page makes its own copies for mydb."""
-    if name != of.piece:
-        return not is_given(of, name, text)
-    is_a_copy = names_code(noted.get((of.key, FROM), ""), text)
-    if is_given(of, name, text) or (is_a_copy and (of.key, "build") not in noted):
-        return False
-    has_own_words = not set(re.findall(r"\w+", text)) <= set(re.findall(r"\w+", of.starter_text))
-    return has_own_words or not is_starter(of, text)  # a formatter adds no word, but a comment does
+    def unpack(self, number: Key, file: str) -> dict[str, Any]:
+        """Return the work in a file that the reader has chosen on the page of this exercise."""
+        return saved_work.work_in(Path(file), number)

@@ -15,7 +15,7 @@ def test_download_has_designs_and_earlier_versions_and_another_browser_loads_it(
     write(page, "tuesday = 1")
     downloaded(page).save_as(path := tmp_path / "work.zip")
     with zipfile.ZipFile(path) as packed:
-        files = {name: packed.read(name) for name in packed.namelist()[1:]}
+        files = {name: packed.read(name) for name in packed.namelist() if name.startswith("workbench/")}
     assert files == {"workbench/abd.py": b"tuesday = 1", "workbench/abd.1.bak": b"monday = 1"}
     page.evaluate("localStorage.clear()")
     open_exercise(page, 1)
@@ -23,6 +23,8 @@ def test_download_has_designs_and_earlier_versions_and_another_browser_loads_it(
     expect(page.locator(".kv-moved")).to_have_text("work.zip is loaded: design abd.", timeout=PATIENCE_MS)
     open_page(page, "workbench/")
     assert written(page) == "tuesday = 1"
+    button(page, "Bring my code back").click()
+    assert written(page) == "monday = 1"
 
 
 @pytest.mark.usefixtures("without_python")

@@ -31,7 +31,7 @@ def watch_to_the_end(page, film, ending):
 
 
 def test_one_key_puts_your_repair_on_the_board_and_one_that_hangs_can_be_stopped(page):
-    case, entry = our_cases()["stale-cache"], "kvlab-exercise-stale-cache"
+    case, entry = our_cases()["stale-cache"], "kvlab-exercise-stale-cache /"
     whose, first = page.locator(".kv-whose"), solution(case.key)[0][0]
 
     def store(text):

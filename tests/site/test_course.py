@@ -29,7 +29,7 @@ from tests.site.exercise_page import (
 
 RING = loader.chapter(3)
 BLOCK = "Object.defineProperty(window, 'localStorage', { get() { throw new DOMException('denied') } })"
-PASSED = "localStorage.setItem('kvlab-progress', '1 build\\n2 build')"
+PASSED = "localStorage.setItem('kvlab-progress /', '1 build\\n2 build')"
 
 
 def turn_to(page: Page, part: str) -> None:
@@ -70,7 +70,7 @@ def test_each_part_of_an_exercise_answers_and_is_in_the_progress(page: Page) -> 
 
     page.reload()
     expect(page).to_have_title("Measure: Ring - kvlab")
-    progress = page.evaluate("localStorage.getItem('kvlab-progress')").splitlines()
+    progress = page.evaluate("localStorage.getItem('kvlab-progress /')").splitlines()
     assert progress == ["3 predict 4/5", "3 break break.scenario", "3 measure"]
 
 
@@ -332,3 +332,14 @@ def test_the_lab_leads_a_phone_to_the_lesson_and_opens_on_a_tablet(page: Page) -
     card = page.wait_for_function(place, timeout=PATIENCE_MS).json_value()
     page.mouse.click(card["x"] + card["width"] / 2, card["y"] + card["height"] / 2)  # a tablet has no keys
     expect(page.locator(".xterm-rows")).to_contain_text("4/5 up", timeout=PATIENCE_MS)
+
+    page.keyboard.press("t")
+    page.keyboard.press("y")  # the lab asks before it replaces a cluster that you have played with
+    expect(page.locator(".kv-stages [aria-current]")).to_have_text("4", timeout=PATIENCE_MS)
+    assert page.url.endswith("try/?stage=4")
+    page.keyboard.press("Shift+Tab")
+    expect(page.locator(".kv-whose a")).to_be_focused()
+    expect(page.get_by_role("link", name="Read chapter 4")).to_be_visible()
+    page.keyboard.press("Tab")
+    page.keyboard.press("Tab")
+    expect(page.locator(".kv-terminal :focus")).to_have_count(0)

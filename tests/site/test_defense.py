@@ -70,4 +70,4 @@ def test_a_phone_loses_wins_comes_back_to_its_grid_and_gives_kvlab_each_extra_po
         expect(page.locator(f".kv-tools a[href$='level={level}']")).to_be_visible()
     page.keyboard.press("1")
     page.wait_for_url("**/05_quorum/lesson/#build-it")
-    assert not page.evaluate("localStorage['kvlab-game-5']")
+    assert not page.evaluate("localStorage['kvlab-game-5 /']")

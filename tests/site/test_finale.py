@@ -74,7 +74,7 @@ def test_stop_gives_the_card_so_far_which_stays_until_the_code_changes(quiet_pag
     attack, card = (page.locator(f"[data-finale={name}]") for name in ("attack", "card"))
     page.goto("your-database/")
     page.evaluate(KEEP, OURS)
-    page.evaluate("localStorage.setItem('kvlab-card', '{damaged')")
+    page.evaluate("localStorage.setItem('kvlab-card /', '{damaged')")
     page.reload()
     button(page, "Attack my database").click()
     button(page, "Stop").click()

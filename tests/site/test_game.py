@@ -51,7 +51,7 @@ def open_level(page: Page, name: int | str) -> None:
 
 
 def stored(page: Page, name: str) -> str:
-    return page.evaluate("name => localStorage.getItem(name)", name)
+    return page.evaluate("name => localStorage.getItem(`${name} /`)", name)
 
 
 @pytest.mark.corpus

@@ -8,6 +8,10 @@ from playwright.sync_api import expect
 from kvlab.course import workspace_zip
 from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.mydb.step import mydb
+from kvlab.course.runner.design_checker import DesignChecker
+from kvlab.course.runner.job import CheckOptions
+from kvlab.course.verdict import Checkpoint
+from kvlab.web.milestone_view import milestone_view
 from tests.site.exercise_page import (
     PATIENCE_MS,
     button,
@@ -42,7 +46,8 @@ def test_chapter_follows_the_file_before_it_until_the_reader_changes_it(context)
     write(before, "two = 1")
     expect(origin).to_contain_text("your file of chapter 2, which hasn't passed yet")
     expect(page.locator(".kv-editor")).to_contain_text("two = 1")
-    assert set(workspace_zip.read(downloaded(page).path())) == {"kvlab.txt", "mydb/mydb-2/mydb_2.py"}
+    files = workspace_zip.read(downloaded(page).path())
+    assert [name for name in files if name.endswith(".py")] == ["mydb/mydb-2/mydb_2.py"]
 
     write(page, "three = 1")
     write(before, "two = 2")
@@ -69,7 +74,7 @@ def test_reader_watches_the_bad_day_and_gets_tips_for_the_milestone_that_fails(p
     expect(button(page, "n1 now has: carts: gone")).to_be_visible()
     button(page, "Tip").click()
     expect(page.locator(".kv-hints h2")).to_have_count(1, timeout=PATIENCE_MS)
-    assert f"mydb-1 hint {mydb(1).bad_day}=1" in page.evaluate("localStorage['kvlab-progress']")
+    assert f"mydb-1 hint {mydb(1).bad_day}=1" in page.evaluate("localStorage['kvlab-progress /']")
     write(page, FORGETFUL.replace("self.carts = {}", "print('<b>up')").replace("carts", "store"))
     button(page, "Check").click()
     says(page, "Milestone 4 of 9 is next")
@@ -88,6 +93,20 @@ def test_reader_watches_the_bad_day_and_gets_tips_for_the_milestone_that_fails(p
     expect(page.locator(".kv-current")).to_contain_text("Milestone 4 of 9")
     expect(page.locator(".kv-check-ok")).to_have_count(0)  # this text hasn't passed them
     expect(page.locator(".kv-check-earlier")).to_have_count(3)
+
+
+@pytest.mark.usefixtures("without_python")
+def test_tips_are_those_of_the_earlier_chapters_milestone_that_fails(page, tmp_path):
+    slip = solution_text(5).replace("start = bisect(", "assert len(self.nodes) == 5; start = bisect(")
+    (piece := tmp_path / "mydb_5.py").write_text(slip)
+    options = CheckOptions(run_all=False, restricted=False, checkpoint=Checkpoint(), shrink=False)
+    view = milestone_view(DesignChecker(mydb(5), piece, options).verdict(), slip)
+    open_step(page, 5)
+    page.locator("kv-exercise").evaluate("(exercise, view) => exercise.fitTips(view)", view)
+    button(page, "Tip").click()
+    failing = mydb(3).milestone(view["milestone"]["earlier"]["nameThere"])
+    expect(page.locator(".kv-hints > div")).to_contain_text([failing.tips[0].replace("`", "")[:60]])
+    assert f"chapter_3_{failing.name}=1" in page.evaluate("localStorage['kvlab-progress /']")
 
 
 def test_reader_keeps_their_place_when_an_earlier_milestone_breaks(page):
@@ -118,7 +137,7 @@ def test_reader_keeps_their_place_when_an_earlier_milestone_breaks(page):
     expect(page.locator(".kv-hints")).to_be_empty()
     button(page, "Tip").click()
     expect(page.get_by_text("The tips are for milestone 4.")).to_be_visible()
-    assert f"{mydb(1).milestones[3].name}=1" in page.evaluate("localStorage['kvlab-progress']")
+    assert f"{mydb(1).milestones[3].name}=1" in page.evaluate("localStorage['kvlab-progress /']")
 
     page.locator(".kv-squares li").first.click()
     expect(page.locator(".kv-reached-list details[open] .kv-example")).to_be_in_viewport()

@@ -19,7 +19,7 @@ BROWSERS = {firefox: [FIREFOX], webkit: ["WebKitWebDriver", "Xvfb"]}
 """Each browser, and the programs that it needs."""
 
 WRITE = "document.querySelector('kv-exercise').editor.setValue(args[0])"
-STORED = "return JSON.parse(localStorage.getItem('kvlab-exercise-1')).text"
+STORED = "return JSON.parse(localStorage.getItem('kvlab-exercise-1 /')).text"
 
 HIDDEN = "return document.querySelector('.kv-terminal').getBoundingClientRect().bottom - innerHeight"
 """How much of the lab is below the window, in pixels."""

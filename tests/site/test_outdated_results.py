@@ -31,7 +31,7 @@ def test_change_during_a_check_takes_the_pass_away_and_leaves_a_way_on(page):
     page.evaluate("pass()")
     says(page, "changed the code since it passed")
     expect(page.locator(".kv-check-ok")).to_have_count(0)
-    page.get_by_role("link", name="Go on").click()
+    page.get_by_role("link", name="Skip it").click()
     page.wait_for_url(f"**/{chapter(3).place}/lesson/#real-systems")
 
 

@@ -204,7 +204,7 @@ def test_check_on_a_phone_outlives_stopped_servers_and_its_pass_stays_in_view(br
 
 
 def test_pass_of_an_older_text_counts_for_nothing_even_after_a_reload(page):
-    page.evaluate("localStorage.removeItem('kvlab-progress')")
+    page.evaluate("localStorage.removeItem('kvlab-progress /')")
     page.locator("kv-exercise").evaluate("(exercise) => exercise.keep({ checkpoint: undefined })")
     check(page, RIGHT, holds="asked === 'verdict'")
     page.wait_for_function("held.length", timeout=PATIENCE_MS)
@@ -212,10 +212,10 @@ def test_pass_of_an_older_text_counts_for_nothing_even_after_a_reload(page):
     write(page, CRASHES)
     page.evaluate(RELEASE)
     says(page, "changed the code since it passed")
-    assert "mydb-3 build" not in (page.evaluate("localStorage['kvlab-progress']") or "")
+    assert "mydb-3 build" not in (page.evaluate("localStorage['kvlab-progress /']") or "")
     check(page, RIGHT)
     expect(page.locator(".kv-next")).to_be_visible(timeout=PATIENCE_MS)
-    assert "mydb-3 build" in page.evaluate("localStorage['kvlab-progress']")
+    assert "mydb-3 build" in page.evaluate("localStorage['kvlab-progress /']")
     write(page, CRASHES)
     page.reload()
     says(page, "Ready. You've changed the code since it passed")

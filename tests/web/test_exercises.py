@@ -12,7 +12,6 @@ from click.testing import CliRunner
 from kvlab.cli import main
 from kvlab.course import predict, workspace
 from kvlab.course.pieces import loader
-from kvlab.errors import UserError
 from kvlab.web.exercises import Exercises, about
 
 
@@ -117,13 +116,14 @@ def test_zip_of_a_workspace_has_your_work_and_no_starters(exercises: Exercises, 
     mine.piece(loader.chapter(3)).write_text("mine = 1\n")
     packed = shutil.make_archive(str(tmp_path / "work"), "zip", tmp_path, "kv")
     ring = {"number": 3, "file": "ring.py", "folder": "03_ring", "text": "mine = 1\n"}
-    assert exercises.unpack(packed) == {"progress": ["3 predict 4/5"], "chapters": [ring]}
+    assert exercises.unpack(1, packed) == {"progress": ["3 predict 4/5"], "chapters": [ring], "entries": {}}
 
     downloaded = tmp_path / "ring (1).py"
     downloaded.write_text("mine = 1\n")
-    assert exercises.unpack(str(downloaded)) == {"progress": [], "chapters": [ring]}
+    only_ring = {"progress": [], "chapters": [ring], "entries": {}}
+    assert exercises.unpack(1, str(downloaded)) == only_ring
     downloaded.write_text("mine = 1\n", encoding="utf-16")  # as from Windows PowerShell
-    assert exercises.unpack(str(downloaded)) == {"progress": [], "chapters": [ring]}
-    (tmp_path / "thesis.py").write_text("")
-    with pytest.raises(UserError, match="isn't a file of this course"):
-        exercises.unpack(str(tmp_path / "thesis.py"))
+    assert exercises.unpack(1, str(downloaded)) == only_ring
+    assert exercises.unpack(3, str(downloaded.rename(tmp_path / "a.py"))) == only_ring | {
+        "hasOtherName": True
+    }

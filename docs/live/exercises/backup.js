@@ -1,10 +1,12 @@
 // "Download my work": a zip with all that the reader wrote, laid out as a workspace. And why they need one.
 import { ABOUT_OPTIONAL, CASES, MYDB, MYDB_STEPS, OPTIONAL_STEPS, PROJECTS } from "../chapters.js";
 import { OURS, ownFile } from "../mydb.js";
-import { CHAPTERS, DESIGNS, designOf, EXERCISES, earlier, hasChangedSincePass, isDone, kept, progress } from "../work.js";
+import { stored, storedNames } from "../storage.js";
+import { CHANGED_NOTE, CHAPTERS, DESIGNS, designOf, EXERCISES, earlier, hasChangedSincePass, inWords, isDone, isLoose, kept, progress, WRITABLE } from "../work.js";
 import { zip } from "./zip.js";
 
 const TITLE = "# Your progress in kvlab's chapters. `kvlab progress` shows it. You can edit this file.";
+const CACHE = ".kvlab-cache"; // see kvlab/course/progress/checkpoints.py
 
 // The rules are from MDN, "Storage quotas and eviction criteria". It names no exception from Safari's seven days.
 const ALWAYS = "Your work is only in this browser. It's gone if you clear the browser's data, or close a private window.";
@@ -19,6 +21,25 @@ function hasOwnCode(key) {
   return MYDB_STEPS.includes(key) ? Boolean(ownFile(MYDB_STEPS.indexOf(key) + 1)) : work.text !== undefined && !work.isExample;
 }
 
+/** Return a line of the progress. If it's a pass whose file has changed, let it say so. */
+function withChange(line) {
+  const [key, word] = line.split(" ");
+  return word === "build" && hasChangedSincePass(key) ? `${key} build ${CHANGED_NOTE}` : line;
+}
+
+/** Return the files that keep the milestones, and all that a workspace has no place for: see kvlab/web/saved_work.py. */
+function cacheFiles() {
+  const found = {}, exercises = {};
+  for (const key of WRITABLE) {
+    const { origin, prefersOurs, hasWonSecond, at, checkpoint } = kept(key), versions = earlier(key);
+    if (checkpoint && hasOwnCode(key)) found[`${CACHE}/${key}.json`] = checkpoint;
+    const state = { origin, prefersOurs, hasWonSecond, at, earlier: versions.length ? versions : undefined };
+    if (Object.values(state).some(Boolean)) exercises[key] = state;
+  }
+  const entries = Object.fromEntries(storedNames().filter(isLoose).map((name) => [name, stored(name)]));
+  return { ...found, [`${CACHE}/site.json`]: JSON.stringify({ format: 1, exercises, entries }), [`${CACHE}/.gitignore`]: "*\n" };
+}
+
 /** Return the progress, and a line for each optional step that didn't begin with the reader's file of chapter 9. */
 function progressWithOrigins() {
   const copies = OPTIONAL_STEPS.filter((key) => hasOwnCode(key) && kept(key).copyOf);
@@ -26,7 +47,7 @@ function progressWithOrigins() {
     if (copyOf !== OURS) return `yours of=${copyOf}`;
     return prefersOurs ? "ours chosen" : "ours";
   }
-  return [...progress(), ...copies.map((key) => `${key} from ${origin(kept(key))}`)];
+  return [...progress().map(withChange), ...copies.map((key) => `${key} from ${origin(kept(key))}`)];
 }
 
 /** Return the reader's files, by their paths in a workspace. */
@@ -48,7 +69,7 @@ function files() {
   }
   for (const key of MYDB_STEPS) add(key, "text", `mydb/${key}/${key.replaceAll("-", "_")}.py`);
   for (const key of DESIGNS) add(key, "text", `workbench/${designOf(key)}.py`);
-  return found;
+  return { ...found, ...cacheFiles() };
 }
 
 /** Return the line with the format of the progress, if it needs one: see kvlab/course/progress/file.py. */
@@ -69,9 +90,10 @@ export function downloadWork() {
   link.download = "kvlab-work.zip";
   link.click();
   URL.revokeObjectURL(link.href);
-  const isUnfinished = (key) => hasOwnCode(key) && (!isDone(key, "build") || hasChangedSincePass(key));
-  const cap = EXERCISES.some(isUnfinished) ? ` ${CAP}` : "";
-  return `Is it homework? Hand in kvlab-work.zip.${cap} To go on in a terminal: kvlab init --from kvlab-work.zip ~/kv`;
+  const changed = EXERCISES.filter(hasChangedSincePass);
+  const warning = changed.length ? `Your code of ${inWords(changed)} has changed since it passed, so check it again. ` : "";
+  const cap = EXERCISES.some((key) => hasOwnCode(key) && !isDone(key, "build")) ? ` ${CAP}` : "";
+  return `${warning}Is it homework? Hand in kvlab-work.zip.${cap} To go on in a terminal: kvlab init --from kvlab-work.zip ~/kv`;
 }
 
 /** Return an element that says when this browser may delete the reader's work. */

@@ -13,7 +13,7 @@ class Earlier extends HTMLElement {
 
   /**
    * Look after one `field` of a chapter's work, `text` or `scenario`, which the reader calls their `name`.
-   * `now()` returns what the editor has, `show(text)` changes that, and `say(text)` talks to the reader.
+   * `now()` returns what the editor has, `show(text, version)` changes that, and `say(text)` talks to the reader.
    */
   open({ chapter, field, name, starter, place, now, show, say }) {
     Object.assign(this, { chapter, field, starter, place, now, show, say });
@@ -21,7 +21,8 @@ class Earlier extends HTMLElement {
       <select aria-label="Earlier versions of your ${name}"></select>`;
     this.choice = this.querySelector("select");
     this.querySelector("button").addEventListener("click", () => {
-      if (this.replace(this.versions[this.choice.selectedIndex].text, "you went back")) say(`Your ${name} is back.`);
+      const version = this.versions[this.choice.selectedIndex];
+      if (this.replace(version.text, "you went back", this.starter, version)) say(`Your ${name} is back.`);
     });
     for (const event of ["storage", "pageshow"]) addEventListener(event, this.relist);
     this.list();
@@ -37,9 +38,9 @@ class Earlier extends HTMLElement {
   }
 
   /** Put a text into the editor, and keep the one that was there, unless it's the `starter`. Return whether that worked. */
-  replace(text, why, starter = this.starter) {
+  replace(text, why, starter = this.starter, version = {}) {
     const done = replace(this.chapter, { [this.field]: text, ...this.place }, why, starter);
-    if (done) this.show(text);
+    if (done) this.show(text, version);
     else this.say(NO_ROOM);
     this.list();
     return done;

@@ -4,7 +4,18 @@ import { followSteps } from "../header.js";
 import { goTo, stopOf, way } from "../path.js";
 import { megabytes } from "../text.js";
 import { afterStep, nextLink, skipLink, whenever } from "../ways.js";
-import { hasChangedSincePass, isDone, keep, kept, note, noteOf, watch } from "../work.js";
+import {
+  hasChangedSincePass,
+  hasEverPassed,
+  isDone,
+  keep,
+  kept,
+  note,
+  noteOf,
+  notePass,
+  revokePass,
+  watch,
+} from "../work.js";
 import { backupOffer } from "./backup.js";
 import { Checker } from "./checker.js";
 import { extendEditor, loadEditor, mark } from "./editor.js";
@@ -22,7 +33,7 @@ const RESULTS = `<pre class="kv-explained" tabindex="0" aria-label="${WHY}" hidd
   <p class="kv-ways kv-after-help"></p>
   <div class="kv-extras" hidden></div>`;
 
-async function loadAbout(key) {
+export async function loadAbout(key) {
   const found = await fetch(new URL(`${key}.json`, import.meta.url)).catch(() => null);
   if (!found?.ok) throw new Error("The exercise didn't load. Reload the page to try again.");
   return found.json();
@@ -106,7 +117,11 @@ export class Exercise extends Layout {
     this.showSquares([]);
     this.enableButtons();
     this.tips.show(hints, this.tipsSeen);
-    if (isDone(this.chapter, "build")) this.passed();
+    this.showStoredPass();
+  }
+
+  showStoredPass() {
+    if (hasEverPassed(this.chapter)) this.passed();
     if (hasChangedSincePass(this.chapter)) this.offerWayOn(false);
   }
 
@@ -123,14 +138,20 @@ export class Exercise extends Layout {
       starter: this.about.starter,
       place: this.place,
       now: () => this.editor.getValue(),
-      show: (text) => this.showReplaced(text),
+      show: (text, version) => this.showReplaced(text, version),
       say: (text) => this.say(text),
     });
   }
 
   edited() {
+    const hadChanged = hasChangedSincePass(this.chapter);
     this.keepText();
     this.withdrawPass();
+    if (hadChanged && isDone(this.chapter, "build") && !this.checking) {
+      this.forgetResults();
+      this.showStoredPass();
+      this.say("This is the code that has passed.");
+    }
     if (this.stop && !this.isFurther) goTo(this.stop);
   }
 
@@ -158,6 +179,7 @@ export class Exercise extends Layout {
     this.write(text);
     this.keep({});
     this.forgetResults();
+    if (isDone(this.chapter, "build")) this.showStoredPass();
   }
 
   async startOver() {
@@ -226,7 +248,6 @@ export class Exercise extends Layout {
 
   /** A pass is about the text that was checked. A failure stays, because the reader is fixing it. */
   withdrawPass() {
-    if (isDone(this.chapter, "build")) this.keep({ changedSincePass: true });
     if (!this.$(".kv-next").hidden) this.sayChanged();
   }
 
@@ -267,9 +288,11 @@ export class Exercise extends Layout {
     const words = lines.map(([text]) => text).join("\n");
     mark(this.editor, line, words.trim());
     this.say(`${said[0].toUpperCase()}${said.slice(1)}.`, passed ? "passed" : "failed");
+    // A pass from an older zip doesn't say which code it was about.
+    if (!passed && this.checked === kept(this.chapter).text && isDone(this.chapter, "build"))
+      revokePass(this.chapter);
     if (!passed) return;
-    note(this.chapter, "build");
-    if (hasChangedSincePass(this.chapter)) this.keep({ changedSincePass: undefined });
+    notePass(this.chapter, this.checked);
     this.passed();
     this.foldTask();
   }
@@ -322,7 +345,7 @@ export class Exercise extends Layout {
   }
 
   async giveUp() {
-    if (!isDone(this.chapter, "build")) {
+    if (!hasEverPassed(this.chapter)) {
       const question = "Do you want to see our solution? A tip may be enough. Your own code stays as it is.";
       if (!(await this.confirm(question, "Show it"))) return;
       note(this.chapter, "solution", "before it passed");

@@ -14,7 +14,7 @@ import { newestFile, stepsIn } from "../mydb.js";
 import { megabytes } from "../text.js";
 import { buildKey, track } from "../track.js";
 import { link } from "../ways.js";
-import { isDone, note, ownCode } from "../work.js";
+import { hasChangedSincePass, isDone, note, ownCode } from "../work.js";
 
 const CHAPTER = 9, EDITOR = `../exercises/?chapter=${buildKey(CHAPTER)}`;
 const STOPPED = "You stopped it.";
@@ -172,7 +172,8 @@ function offerOptionalSteps() {
   const next = isBuilding && OPTIONAL_STEPS.find((key) => !isDone(key, "build"));
   for (const key of OPTIONAL_STEPS) {
     const open = link(`exercises/?chapter=${key}`, key === next ? "kv-main" : "kv-reset", ABOUT_OPTIONAL[key].finaleButton);
-    place(key).replaceChildren(element("div", "kv-ways", open, isDone(key, "build") ? "✓ Your file has passed." : ""));
+    const passed = isDone(key, "build") ? "✓ Your file has passed." : "";
+    place(key).replaceChildren(element("div", "kv-ways", open, hasChangedSincePass(key) ? "Your file has changed since it passed." : passed));
   }
 }
 

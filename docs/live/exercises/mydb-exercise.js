@@ -6,10 +6,10 @@ import { fileBefore, originOf, ownFile, stepName, stepOfOrigin } from "../mydb.j
 import { marked } from "../text.js";
 import { keepDefaultTrack } from "../track.js";
 import { link } from "../ways.js";
-import { hasChangedSincePass, isDone, kept, noteTips, tipsSeen, watch } from "../work.js";
+import { hasChangedSincePass, hasEverPassed, isDone, kept, noteTips, tipsSeen, watch } from "../work.js";
 import { handedOver } from "./debugger/handover.js";
 import { DesignExercise } from "./design-exercise.js";
-import { goFurther } from "./exercise.js";
+import { goFurther, loadAbout } from "./exercise.js";
 import { button } from "./button.js";
 import {
   ChangedLines,
@@ -154,7 +154,7 @@ export class MydbExercise extends DesignExercise {
   showSquares(checks) {
     const tried = checks.filter(({ outcome }) => outcome !== "not tried");
     super.showSquares([...this.squaresOf(this.everPassed, "passed before"), ...tried]);
-    const isFinished = isDone(this.chapter, "build");
+    const isFinished = hasEverPassed(this.chapter);
     this.reachedList.showUpTo(Math.max(this.currentSquare, isFinished ? this.about.rules.length : 0));
   }
 
@@ -250,13 +250,15 @@ export class MydbExercise extends DesignExercise {
     this.showOrigin();
   }
 
-  showReplaced(text) {
+  showReplaced(text, { checkpoint, copyOf }) {
     this.write(text);
     this.shownOrigin = undefined;
     this.editor.session.getUndoManager().reset(); // Ctrl-Z would bring back a text with another origin
     this.keepText();
-    this.keep({ checkpoint: undefined });
+    this.keep({ checkpoint, copyOf: copyOf ?? kept(this.chapter).copyOf });
     this.forgetResults();
+    this.showStoredMilestone();
+    if (isDone(this.chapter, "build")) this.showStoredPass();
   }
 
   /** Say whose file this is a copy of, and offer the other one. */
@@ -458,7 +460,8 @@ export class MydbExercise extends DesignExercise {
 
   /** The tips belong to a milestone, so that must be known. If one fails again, the reader's changes come first. */
   async nextTip() {
-    if (!this.failing && !this.changes && !this.checking) await this.check();
+    if (!this.failing && !this.changes && !this.checking && !this.earlierTips) await this.check();
+    await this.earlierTips;
     if (this.changes && !(this.changes.open && this.failing)) return this.openChanges();
     if (this.failing) super.nextTip();
   }
@@ -475,16 +478,35 @@ export class MydbExercise extends DesignExercise {
 
   fitTips({ milestone }) {
     if (!milestone) return;
-    const { tipsOf, changes } = milestone;
+    const { tipsOf, earlier, changes } = milestone;
     const index = this.about.milestones.findIndex(({ name }) => name === tipsOf);
-    this.showTipsOf(this.about.milestones[index]);
-    if (!changes) return;
-    const label = index < 0 ? "" : element("p", "kv-tips-label", `The tips are for milestone ${index + 1}.`);
-    this.$(".kv-changes").replaceChildren(drawChanges(changes), label);
+    this.showTipsOf(earlier ? undefined : this.about.milestones[index]);
+    if (earlier) this.earlierTips = this.showEarlierTips(earlier, this.about.milestones[index]);
+    if (!changes && !earlier) return;
+    const about = earlier
+      ? `an earlier milestone: ${earlier.rule.replaceAll("`", "")}`
+      : `milestone ${index + 1}.`;
+    const label = index < 0 ? "" : element("p", "kv-tips-label", `The tips are for ${about}`);
+    this.$(".kv-changes").replaceChildren(changes ? drawChanges(changes) : "", label);
     this.tips.button.disabled = false;
   }
 
+  /** Show the tips of an earlier chapter's milestone, and then those of this chapter's `own`, which has repeated it. */
+  async showEarlierTips({ step, nameThere, name, titles }, own) {
+    const { signal } = this.untilCleared;
+    const about = await loadAbout(step).catch(() =>
+      this.say("The tips didn't load. Press Tip to try again."),
+    );
+    if (signal.aborted) return;
+    this.earlierTips = null;
+    if (!about) return;
+    const { tips } = about.milestones.find((one) => one.name === nameThere);
+    this.showTipsOf({ name, tips: [...tips, ...own.tips].map((tip, at) => ({ ...tip, title: titles[at] })) });
+    if (this.changes) this.tips.button.disabled = false;
+  }
+
   showTipsOf(milestone) {
+    this.earlierTips = null;
     this.failing = milestone;
     this.tips.show(milestone?.tips ?? [], this.tipsSeen);
     if (!milestone) this.tips.button.disabled = false;

@@ -5,7 +5,7 @@ import { stopOf, stopsOf } from "../path.js";
 import { paragraph } from "../text.js";
 import { buildKey, chosenTrack, keepDefaultTrack } from "../track.js";
 import { link } from "../ways.js";
-import { isDone, kept } from "../work.js";
+import { hasEverPassed, kept } from "../work.js";
 import { goToUnwritten } from "./editor.js";
 import { Exercise, goFurther } from "./exercise.js";
 import "./experiments.js";
@@ -75,7 +75,7 @@ export class PieceExercise extends Exercise {
     dispatchEvent(new Event("kv-noted")); // the header's steps follow
     if (!hasEditor) return;
     this.editor?.resize(); // it may have been created while it was hidden
-    this.$("kv-running").open(this.chapter, isDone(this.chapter, "build") ? kept(this.chapter).text : "");
+    this.$("kv-running").open(this.chapter, hasEverPassed(this.chapter) ? kept(this.chapter).text : "");
   }
 
   open() {

@@ -1,5 +1,6 @@
 // The finale's last card, kept in this browser together with the code that has earned it.
-import { stored, tryToWrite } from "../work.js";
+import { stored } from "../storage.js";
+import { tryToWrite } from "../work.js";
 
 const ENTRY = "kvlab-card";
 const FORMAT = 1;

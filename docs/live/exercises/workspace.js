@@ -1,15 +1,7 @@
 // <kv-workspace>: the reader's work as a file. "Download" makes a zip that `kvlab init --from` continues, and "Load"
 // reads such a zip, a zipped workspace, or a single piece.
-import { CASES, MYDB_STEPS, PROJECTS } from "../chapters.js";
-import { add, CHAPTERS, DESIGNS, designOf, EXERCISES, kept, NO_ROOM, replaced, undo } from "../work.js";
+import { add, EXERCISES, inWords, kept, NO_ROOM, replaced, undo } from "../work.js";
 import { downloadWork, storageWarning } from "./backup.js";
-
-const listed = (items) => [items.slice(0, -1).join(", "), items.at(-1)].filter(Boolean).join(" and ");
-function inWords(keys) {
-  const some = (kind, found) => (found.length ? [`${kind}${found.length > 1 ? "s" : ""} ${listed(found)}`] : []);
-  const kinds = Object.entries({ step: MYDB_STEPS, chapter: CHAPTERS, project: PROJECTS, case: CASES, design: DESIGNS });
-  return kinds.flatMap(([kind, all]) => some(kind, keys.filter((key) => all.includes(key)).map(designOf))).join(", and ");
-}
 
 class Workspace extends HTMLElement {
   connectedCallback() {
@@ -46,21 +38,25 @@ class Workspace extends HTMLElement {
     let work;
     try {
       const data = new Uint8Array(await file.arrayBuffer());
-      work = await exercise.checker.ask("unpack", { name: file.name, data });
+      work = await exercise.checker.ask("unpack", { chapter: exercise.chapter, name: file.name, data });
     } catch (error) {
       return this.say(error.message.replace(/^[\w.]+: /, "")); // without the name of Python's class
     }
-    const numbers = work.chapters.map(({ number }) => number);
-    if (!numbers.length && !work.progress.length) return this.say(`${file.name} has only starters, so there is nothing to load.`);
+    const numbers = work.chapters.filter((one) => "text" in one || "scenario" in one).map(({ number }) => number);
+    const isEmpty = !work.chapters.length && !work.progress.length && !Object.keys(work.entries).length;
+    if (isEmpty) return this.say(`${file.name} has only starters, so there is nothing to load.`);
     const differs = ({ number, text, scenario }) => {
       const now = kept(number);
       return (text && now.text && text !== now.text) || (scenario && now.scenario && scenario !== now.scenario);
     };
     const lost = work.chapters.filter(differs).map(({ number }) => number);
     const question = `${file.name} has other code for ${inWords(lost)} than this browser. Do you want to replace yours? You can undo it.`;
-    if (lost.length && !(await exercise.confirm(question, "Replace"))) return;
-    if (!add(work, `${file.name} is loaded: ${inWords(numbers) || "your progress"}.`))
-      return this.say(NO_ROOM);
+    if (work.hasOtherName) {
+      const asOpen = `No exercise has a file ${file.name}. Do you want to load it here, as your ${exercise.about.file}? You can undo it.`;
+      if (!(await exercise.confirm(asOpen, "Load it here"))) return;
+    } else if (lost.length && !(await exercise.confirm(question, "Replace"))) return;
+    const said = `${file.name} is loaded: ${inWords(numbers) || "your progress"}. ${work.leftOut ?? ""}`;
+    if (!add(work, said.trimEnd())) return this.say(NO_ROOM);
     const here = numbers.includes(exercise.chapter) ? exercise.chapter : numbers.findLast((key) => EXERCISES.includes(key));
     location.assign(`?chapter=${here ?? exercise.chapter}`);
   }

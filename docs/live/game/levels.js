@@ -10,7 +10,7 @@ import { loadLevels } from "./game.js";
 import { isSecondWon, isWon } from "./state/wins.js";
 import { drawSteps } from "../header.js";
 import { stopOf } from "../path.js";
-import { isDone } from "../work.js";
+import { hasChangedSincePass, isDone } from "../work.js";
 import { downloadWork, storageWarning } from "../exercises/backup.js";
 
 const place = document.querySelector("[data-levels]"), title = document.title;
@@ -33,7 +33,7 @@ function drawLevel(level) {
 
 /** A case begins with its story, so its card leads to that page. */
 function drawCase({ number: name, first }, at) {
-  const done = [isWon(name) && "✓ Broken", isDone(name, "build") && "✓ Repaired"].filter(Boolean);
+  const done = [isWon(name) && "✓ Broken", isDone(name, "build") && "✓ Repaired", hasChangedSincePass(name) && "Changed since it passed"].filter(Boolean);
   const state = element("small", "", [...done, ABOUT[at + 1].system, `chapter ${at + 1}`].join(" · "));
   return link(storyOf(name), isDone(name, "build") ? "kv-is-won" : "", element("span", "", element("b", "", first.title), " ", first.goal, " ", state));
 }

@@ -1,5 +1,7 @@
 // Carries the scenario of a failure from the finale to the editor, within one tab. No address can set it.
-const nameOf = (chapter) => `kvlab-failure-${chapter}`;
+import { ownName } from "../../storage.js";
+
+const nameOf = (chapter) => ownName(`kvlab-failure-${chapter}`);
 
 export function handOver(chapter, scenario) {
   try {

@@ -1,5 +1,6 @@
 // The last text of mydb-load that has passed its checks in this browser, with its result in the open challenge.
-import { stored, tryToWrite } from "../../work.js";
+import { stored } from "../../storage.js";
+import { tryToWrite } from "../../work.js";
 
 export const LOAD_STEP = "mydb-load";
 
