@@ -19,7 +19,7 @@ import msgspec
 
 from kvlab.course.verdict import CallLogKind, Failure
 from kvlab.moved import also_takes
-from kvlab.usercode.load_file import execute
+from kvlab.usercode.load_file import execute, signature_of
 
 T = TypeVar("T")
 
@@ -297,7 +297,7 @@ def _collection(values: Any, name_of: Callable[[object], str]) -> str:
 
 
 def _error(error: BaseException, name_of: Callable[[object], str]) -> str:
-    parameters = list(inspect.signature(type(error).__init__).parameters)[1:]
+    parameters = list(signature_of(type(error).__init__).parameters)[1:]
     if "args" in parameters or not all(hasattr(error, name) for name in parameters):
         return name_of(error) or repr(error)
     given = [as_typed(getattr(error, name), name_of) for name in parameters]

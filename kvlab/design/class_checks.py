@@ -17,7 +17,7 @@ from kvlab.design.node import Node
 from kvlab.errors import listed
 from kvlab.promises import GUARANTEES, ONE_LEADER, SIBLINGS, TREES, Fault
 from kvlab.stage import TAKE_A_CONTEXT
-from kvlab.usercode.load_file import PieceError
+from kvlab.usercode.load_file import PieceError, signature_of
 
 WRITTEN = {"put": "key value", "get": "key", "delete": "key", "cas": "key old new", "run": ""}
 """The methods that kvlab calls, and their parameters."""
@@ -136,7 +136,7 @@ def _marks(node: type[Node], mark: str) -> list[tuple[str, str]]:
 
 def _takes(method: object, parameters: str) -> bool:
     try:
-        inspect.signature(method).bind(None, *parameters.split())  # type: ignore[arg-type]
+        signature_of(method).bind(None, *parameters.split())  # type: ignore[arg-type]
     except TypeError:
         return False
     return True

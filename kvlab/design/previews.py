@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import reprlib
 from collections import Counter, OrderedDict, defaultdict
+from typing import Any
 
-from kvlab.design.disk.object_layout import attributes, is_yours
+from kvlab.design.disk.object_layout import FROZEN_DICTS, attributes, is_yours
 from kvlab.design.disk.serialize import sendable
 from kvlab.trace.events import PREVIEW
 
@@ -22,10 +23,10 @@ class _Short(reprlib.Repr):
 
 
 class _Detailed(_Short):
-    def repr_instance(self, thing: object, level: int) -> str:
+    def repr_instance(self, thing: Any, level: int) -> str:
         """Without a `__repr__`, Python would write only an address, which differs in each run."""
-        kind = type(thing)
-        if isinstance(thing, dict) and kind in (Counter, OrderedDict, defaultdict):
+        kind: Any = type(thing)
+        if kind in (Counter, OrderedDict, defaultdict, *FROZEN_DICTS):
             return self.repr_dict(thing, level)
         if not is_yours(kind) or kind.__repr__ is not object.__repr__:
             return super().repr_instance(thing, level)

@@ -27,6 +27,7 @@ import mmh3
 
 from kvlab.design import asyncio_shim
 from kvlab.design.disk.containers import DiskLog
+from kvlab.design.disk.object_layout import FROZEN_DICTS, SENTINELS
 from kvlab.design.disk.serialize import MODULE
 from kvlab.design.event_loop import NOT_OFFERED, NodeLoop
 from kvlab.design.tasks import Tasks
@@ -118,10 +119,14 @@ def compiled(text: str, path: str) -> CodeType:
     return compile(parsed(text, path), path, "exec", dont_inherit=True)
 
 
-def stable_hash(thing: object) -> int:
+def stable_hash(thing: Any) -> int:
     """Do what `hash` does, but with the same result in every process."""
     if isinstance(thing, Enum):
         thing = thing.name
+    if isinstance(thing, SENTINELS):
+        thing = thing.__name__
+    if isinstance(thing, FROZEN_DICTS):
+        thing = frozenset(thing.items())
     if isinstance(thing, str):
         thing = thing.encode(errors="surrogatepass")
     if isinstance(thing, bytes):

@@ -9,6 +9,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import cast
 
+from kvlab.design.disk.object_layout import FROZEN_DICTS, dict_items, is_a
 from kvlab.design.node import Node
 from kvlab.design.node_host import AsStage
 from kvlab.errors import UserError
@@ -106,8 +107,13 @@ class Inspector:
         return has_data_elsewhere(self._text)
 
 
+def _thawed(value: object) -> object:
+    return dict(dict_items(value)) if is_a(value, *FROZEN_DICTS) else value
+
+
 def part_for(key: str, value: object, nodes: Sequence[str]) -> object:
     """Of a dict that isn't by node, return the key's entry."""
+    value = _thawed(value)
     if isinstance(value, dict) and not (value and set(value) <= set(nodes)):
         return dict.get(value, key)
     return value
@@ -115,6 +121,7 @@ def part_for(key: str, value: object, nodes: Sequence[str]) -> object:
 
 def in_python(value: object, key: str) -> str:
     """Of a dict that has the key, show only that entry."""
+    value = _thawed(value)
     if isinstance(value, dict) and dict.__contains__(value, key):
         entry = short({key: copied(dict.get(value, key))}, ADDED_ROOM * 2)[1:-1]
         before = "" if next(iter(value)) == key else "..., "
@@ -125,7 +132,7 @@ def in_python(value: object, key: str) -> str:
 
 def in_words(value: object) -> str:
     """Write a value without Python's brackets and quotes. One that is empty gives ""."""
-    match value:
+    match value := _thawed(value):
         case dict():
             return " ".join(f"{name}:{in_words(part)}" for name, part in sorted(value.items(), key=str))
         case (str(name), int(count)):  # an entry of a vector clock

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import ast
 import contextlib
+import inspect
 import os
 import re
 import sys
 import time
 import traceback
+from annotationlib import Format
 from collections import Counter
 from collections.abc import Callable, Mapping
 from difflib import get_close_matches
@@ -17,6 +19,7 @@ from importlib.machinery import ModuleSpec, SourceFileLoader
 from pathlib import Path
 from stat import S_ISREG
 from types import CodeType, ModuleType
+from typing import Any
 
 from kvlab import errors
 from kvlab.text.current_folder import current_folder
@@ -26,8 +29,12 @@ from kvlab.usercode.own_logging import with_own_logging
 
 NEWEST_PYTHON = (3, 15)
 """The newest that the tests have run on."""
-NEW_SYNTAX = re.compile(r"\blazy +(import|from)\b|unpacking cannot be used in (dict )?comprehension")
-"""What it has added, in a line or in its error: lazy imports, and `*` or `**` in a comprehension."""
+NEW_SYNTAX = re.compile(
+    r"\blazy +(import|from)\b|unpacking cannot be used in (dict )?comprehension|\bcase +\+\d"
+)
+"""What it has added, in a line or in its error: lazy imports, `*` in a comprehension, and `case +1`."""
+NEW_BUILTINS = ("frozendict", "sentinel")
+"""The names that it has added."""
 ERROR_MAX = 1000
 """Characters of an error's text to keep."""
 FRESH_S = 3
@@ -70,6 +77,8 @@ def line_of(error: BaseException, path: str | Path) -> int:
 def described(error: BaseException) -> str:
     """Return an error's type and text. Escape characters that would change a terminal."""
     text = "".join(c if c.isprintable() or c == "\n" else repr(c)[1:-1] for c in shortened(str(error)))
+    if isinstance(error, NameError) and error.name in NEW_BUILTINS and sys.version_info < NEWEST_PYTHON:
+        text += ". Python {}.{} has it, but this is Python {}.{}".format(*NEWEST_PYTHON, *sys.version_info)
     return f"{type(error).__name__}: {text}" if text else type(error).__name__
 
 
@@ -104,6 +113,11 @@ def _meant_attribute(error: BaseException) -> str:
     # With a cutoff that is low enough for `dsik`, difflib would also take `seen` for `send`.
     swapped = [name for name in known if sorted(name) == sorted(error.name)]
     return next(iter(swapped or get_close_matches(error.name, known, n=1, cutoff=0.8)), "")
+
+
+def signature_of(function: Callable[..., Any]) -> inspect.Signature:
+    """Return the signature of a reader's function or class. Its annotations may name what doesn't exist."""
+    return inspect.signature(function, annotation_format=Format.FORWARDREF)
 
 
 def file_state(path: Path) -> object:

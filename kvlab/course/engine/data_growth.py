@@ -21,6 +21,7 @@ from itertools import islice
 from typing import Any, NamedTuple, TypeVar
 
 from kvlab.design.disk.containers import DiskLog, NodeDisk, Values
+from kvlab.design.disk.object_layout import FROZEN_DICTS
 from kvlab.design.previews import briefly
 
 T = TypeVar("T")
@@ -72,7 +73,8 @@ class Unit(Enum):
 
 _UNITS: dict[type, Unit] = {
     **dict.fromkeys(
-        (list, tuple, set, frozenset, dict, deque, defaultdict, OrderedDict, Counter), Unit.ITEMS
+        (list, tuple, set, frozenset, dict, deque, defaultdict, OrderedDict, Counter, *FROZEN_DICTS),
+        Unit.ITEMS,
     ),
     **dict.fromkeys((Values, NodeDisk, DiskLog), Unit.ROWS),
     **dict.fromkeys((bytes, bytearray), Unit.BYTES),

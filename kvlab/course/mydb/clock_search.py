@@ -6,7 +6,7 @@ from collections.abc import Collection
 from typing import Any, cast
 
 from kvlab.course.mydb.hint_search import walk
-from kvlab.design.disk.object_layout import is_a
+from kvlab.design.disk.object_layout import dict_items, is_a
 from kvlab.design.disk.serialize import Packer
 from kvlab.design.node_host import AsStage
 from kvlab.world.host import Host
@@ -17,9 +17,9 @@ def clocks_in(payload: bytes, receiver: Host, nodes: Collection[str]) -> list[di
     packer = Packer()
     packer.use(cast("AsStage", receiver.node).tasks.module)
     parts: list[Any] = [*walk(packer.unpack(payload))]
-    return [dict(sorted(dict.items(part))) for part in parts if _is_a_clock(part, nodes)]
+    return [dict(sorted(dict_items(part))) for part in parts if _is_a_clock(part, nodes)]
 
 
 def _is_a_clock(part: Any, nodes: Collection[str]) -> bool:
-    items = dict.items(part) if is_a(part, dict) else ()
+    items = dict_items(part)
     return bool(items) and all(is_a(node, str) and node in nodes and is_a(n, int) for node, n in items)

@@ -18,7 +18,7 @@ from enum import Enum, auto
 from types import SimpleNamespace
 from typing import Any, cast
 
-from kvlab.design.disk.object_layout import attributes, contents, is_a, is_yours
+from kvlab.design.disk.object_layout import DICTS, attributes, contents, dict_items, is_a, is_yours
 from kvlab.design.node_host import AsStage
 from kvlab.world.host import Host
 
@@ -64,9 +64,9 @@ def has_entry(table: object, key: str, value: str) -> bool:
 def _labels(entry: object) -> Iterator[str]:
     """Yield the strings that say what an entry is about: its own fields, and those of a compound key."""
     fields = _fields(entry)
-    if is_a(entry, tuple) and len(fields) == 2 and not is_a(fields[0], dict, list, set):
+    if is_a(entry, tuple) and len(fields) == 2 and not is_a(fields[0], *DICTS, list, set):
         compound_key = _fields(fields[0])
-        if not any(is_a(part, dict, list, set) for part in compound_key):
+        if not any(is_a(part, *DICTS, list, set) for part in compound_key):
             fields += compound_key
     return (cast("str", field) for field in fields if is_a(field, str))
 
@@ -85,14 +85,14 @@ def walk(root: object, skips: Callable[[object], bool] = lambda _: False) -> Ite
         if id(thing) not in seen and not skips(thing):
             seen[id(thing)] = thing
             yield thing
-            waiting += dict.items(thing) if is_a(thing, dict) else _fields(thing)
+            waiting += dict_items(thing) if is_a(thing, *DICTS) else _fields(thing)
 
 
 def _fields(thing: Any) -> list[object]:
     if type(thing) is str or type(thing) is int:
         return []
-    if is_a(thing, dict):
-        return [*dict.values(thing)]
+    if is_a(thing, *DICTS):
+        return [value for _, value in dict_items(thing)]
     if is_a(thing, tuple, list, set, frozenset, deque):
         return [*contents(thing)[0]]
     if is_yours(type(thing)) or is_a(thing, SimpleNamespace):

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-import inspect
 from types import ModuleType
 from typing import Any
+
+from kvlab.usercode.load_file import signature_of
 
 RENAMED = {"CapNode.unlocked": "check_unlocked", "Tally.perhaps_done": "maybe_done", "later": "newer"}
 """Names in older starters, and what they are called now."""
@@ -28,7 +29,7 @@ def fit(module: ModuleType) -> None:
 def _takes(function: Any, count: int) -> bool:
     """Return whether you can call this function with so many arguments."""
     try:
-        inspect.signature(function).bind(*[None] * count)
+        signature_of(function).bind(*[None] * count)
     except TypeError, ValueError:
         return False
     return True

@@ -37,7 +37,7 @@ from kvlab.script.find_demos import chapters_folder
 from kvlab.stages import Stage, find
 from kvlab.stages.protocols import StageNode
 from kvlab.text.textfile import read_text
-from kvlab.usercode.load_file import PieceError, execute, file_state, statements
+from kvlab.usercode.load_file import PieceError, execute, file_state, signature_of, statements
 
 _PACKAGE = Path(__file__).parents[2]
 _GIVEN = ("kvlab.course.given", "kvlab.course.pieces.adapters.")
@@ -139,9 +139,9 @@ def _check_shape(
         expected = "async def" if isinstance(wanted, ast.AsyncFunctionDef) else "def, without async"
         raise PieceError(path, line, f"expected {shape} as {expected}")
     try:
-        inspect.signature(found).bind(*parameters)
+        signature_of(found).bind(*parameters)
     except TypeError:
-        got = ", ".join(inspect.signature(found).parameters)
+        got = ", ".join(signature_of(found).parameters)
         raise PieceError(path, line, f"expected {shape}, but it takes ({got})") from None
 
 
@@ -278,7 +278,8 @@ class Copies:
         self._puts = puts
         self._modules: dict[str, ModuleType] = {}
         self._ours: dict[str, SimpleNamespace] = {}  # the same modules, with our own names
-        self.builtins = {**vars(builtins), "__import__": self.__import__}
+        # A `lazy` import happens at once too. Python would take its names from the original module.
+        self.builtins = vars(builtins) | dict.fromkeys(("__import__", "__lazy_import__"), self.__import__)
 
     def module(self, name: str) -> ModuleType:
         """Return the copy of this module."""
@@ -303,7 +304,11 @@ class Copies:
         there = builtins.__import__(name, globals, locals, fromlist or (), level)
         parts = {part: current_name(f"{name}.{part}") for part in fromlist or ()}
         copies = {part: self.module(module) for part, module in parts.items() if self._is_copied(module)}
-        return SimpleNamespace(**{**vars(there), **copies}) if copies else there
+        return (
+            SimpleNamespace(**{part: copies.get(part) or getattr(there, part) for part in parts})
+            if copies
+            else there
+        )
 
     def _is_copied(self, name: str) -> bool:
         if not name.startswith(_COPIED) or not _is_module(name):

@@ -94,7 +94,8 @@ class GraderProcess:
         self._used = False
         self._process = OS.start_python(
             ["-c", START.format(ahead_of and ahead_of.found_by)],
-            {**same_imports(), "PYTHONHASHSEED": "0"},  # the order of a set must not change a grade
+            # Neither the order of a set nor the caller's taste in imports may change a grade.
+            {**same_imports(), "PYTHONHASHSEED": "0", "PYTHON_LAZY_IMPORTS": "normal"},
             stdin=subprocess.PIPE,
             stdout=subprocess.DEVNULL,
             stderr=self._stderr,

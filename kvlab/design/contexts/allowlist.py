@@ -18,12 +18,14 @@ from enum import Enum
 from fractions import Fraction
 from functools import lru_cache, partial
 from itertools import accumulate
+from string.templatelib import Interpolation, Template
 from types import FunctionType, NoneType
 from typing import Any
 
 from kvlab.design.disk import serialize
 from kvlab.design.disk.object_layout import (
     FROZEN_DICTS,
+    SENTINELS,
     WORD,
     is_a,
     is_named_tuple,
@@ -52,6 +54,9 @@ as in `bytes(10**12)`. Those of a defaultdict come after its default."""
 
 _PARTIALS = (int, float, str, list, tuple, set, frozenset, deque, dict, OrderedDict, Counter, defaultdict)
 """The classes of Python that a default may call with keywords."""
+
+_KEEPING = (Exception, Default, ChainMap, Template, Interpolation)
+"""The classes that only keep their arguments."""
 
 _REDUCING = ("__reduce__", "__reduce_ex__")
 _NEW_ARGUMENTS = ("__getnewargs__", "__getnewargs_ex__")
@@ -149,6 +154,8 @@ class AllowedCalls:
             require(_kinds([first, *rest]) == (str, str))
             # One name at a time, so the way to it can't lead through an object's property.
             *_, found = map(self._packer.named, accumulate(first.value.split("."), "{}.{}".format))
+            if type(found) in SENTINELS:
+                return Outline(type(found), [], is_literal=False)
             return Outline(FunctionType, [], found)
         if function in (serialize._fill, serialize._refill):
             (state,) = rest
@@ -172,7 +179,7 @@ class AllowedCalls:
 
     def _contents(self, kind: type, arguments: Sequence[Outline]) -> list[Outline]:
         """Check the arguments for the class of Python that this one is, or extends."""
-        if not arguments or issubclass(kind, Exception | Default | ChainMap):  # these only keep them
+        if not arguments or issubclass(kind, _KEEPING):
             return [*arguments]
         default: list[Outline] = []
         if issubclass(kind, defaultdict):

@@ -14,10 +14,19 @@ from collections import defaultdict, deque
 from collections.abc import Callable, Iterable
 from enum import Enum
 from functools import lru_cache, partial
+from string.templatelib import Interpolation, Template
 from types import FunctionType, NoneType
 from typing import Any
 
-from kvlab.design.disk.object_layout import FROZEN_DICTS, attributes, is_plain, is_yours, layout_of
+from kvlab.design.disk.object_layout import (
+    DICTS,
+    FROZEN_DICTS,
+    SENTINELS,
+    attributes,
+    is_plain,
+    is_yours,
+    layout_of,
+)
 
 ATOMS = frozenset({str, int, float, bool, NoneType, bytes})
 _CONTAINERS = frozenset({dict, list, set})
@@ -58,7 +67,9 @@ def changeable_in(values: Iterable[Any], frozen_is_fixed: bool) -> list[Any]:
 @lru_cache(maxsize=256)
 def _fixed_parts(kind: Any, frozen_is_fixed: bool) -> Callable[[Any], Iterable[Any]] | None:
     """If an object of this class can't change by itself, return a function that lists its parts."""
-    if issubclass(kind, (Enum, type, FunctionType)) or (kind.__name__ in _FIXED and is_plain(kind)):
+    if issubclass(kind, (Enum, type, FunctionType, *SENTINELS)) or (
+        kind.__name__ in _FIXED and is_plain(kind)
+    ):
         return lambda _: ()
     layout = layout_of(kind)
     if layout.base in (tuple, frozenset) and not kind.__dictoffset__ and not layout.slots:
@@ -114,12 +125,16 @@ def _inside(part: Any) -> list[object]:
     if type(part) in (list, tuple, set):
         return [*part]
     found: list[object] = []
-    for base in (dict, *FROZEN_DICTS):
+    for base in DICTS:
         if isinstance(part, base):
             found += [*base.keys(part), *base.values(part)]
     for base in (list, tuple, set, frozenset, deque):
         if isinstance(part, base):
             found += base.__iter__(part)  # type: ignore[arg-type]
+    if isinstance(part, Template):
+        found += part.interpolations
+    if isinstance(part, Interpolation):
+        found.append(part.value)
     if isinstance(part, defaultdict):
         found.append(part.default_factory)
     if isinstance(part, Exception | partial):

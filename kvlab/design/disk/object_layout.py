@@ -10,7 +10,7 @@ from __future__ import annotations
 import builtins
 import inspect
 from collections import ChainMap, Counter, OrderedDict, defaultdict, deque
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from contextlib import suppress
 from functools import lru_cache, partial
 from types import BuiltinFunctionType, FunctionType, MemberDescriptorType, MethodType, SimpleNamespace
@@ -31,6 +31,7 @@ PLAIN = {
         "decimal": "Decimal",
         "fractions": "Fraction",
         "functools": "partial",
+        "string.templatelib": "Template Interpolation",
         "types": "SimpleNamespace",
         "uuid": "UUID",
         "kvlab.errors": "Failed Unknown",
@@ -42,6 +43,9 @@ PLAIN = {
 
 FROZEN_DICTS: tuple[Any, ...] = (vars(builtins)["frozendict"],) if "frozendict" in vars(builtins) else ()
 """Python has `frozendict` from 3.15 on."""
+DICTS = (dict, *FROZEN_DICTS)
+SENTINELS: tuple[Any, ...] = (vars(builtins)["sentinel"],) if "sentinel" in vars(builtins) else ()
+"""The same for `sentinel`."""
 
 FIXED_BASES = (tuple, frozenset, str, bytes, int, float, complex, *FROZEN_DICTS)
 """These get their contents in `__new__`, and keep them."""
@@ -78,6 +82,19 @@ def is_async(member: object) -> bool:
 def is_yours(thing: object) -> bool:
     """Return whether this is a class or a function of the node's file."""
     return issubclass(type(thing), (type, FunctionType)) and thing.__module__ == MODULE
+
+
+def is_your_sentinel(thing: object) -> bool:
+    return type(thing) in SENTINELS and thing.__module__ == MODULE
+
+
+def dict_items(thing: Any) -> Iterable[tuple[Any, Any]]:
+    """Return the items of a dict or a frozendict, without asking a subclass. Anything else has none."""
+    for base in DICTS:
+        if is_a(thing, base):
+            items: Iterable[tuple[Any, Any]] = base.items(thing)
+            return items
+    return ()
 
 
 def is_plain(thing: object) -> bool:

@@ -11,11 +11,12 @@ from collections.abc import Iterable
 from decimal import Decimal
 from enum import Enum
 from functools import partial
+from string.templatelib import Template
 from types import FunctionType, MemberDescriptorType
 from typing import Any, TypeAlias
 
 from kvlab.design.disk.aliases import ATOMS
-from kvlab.design.disk.object_layout import attributes, contents, is_plain, is_yours, layout_of
+from kvlab.design.disk.object_layout import SENTINELS, attributes, contents, is_plain, is_yours, layout_of
 
 Pair: TypeAlias = tuple[Any, Any]
 
@@ -71,8 +72,10 @@ class Comparison:
             return None
         if kind in (float, complex, Decimal):
             return () if repr(old) == repr(new) else None  # nan isn't equal to itself
-        if kind in ATOMS or kind in (range, bytearray) or isinstance(old, Enum):
+        if kind in ATOMS or kind in (range, bytearray, *SENTINELS) or isinstance(old, Enum):
             return () if old == new else None
+        if kind is Template:
+            return [(old.values, new.values)]
         if kind in (list, tuple):
             return zip(old, new, strict=True) if len(old) == len(new) else None
         if not (is_plain(kind) or is_yours(kind)):

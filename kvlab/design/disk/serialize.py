@@ -21,6 +21,7 @@ import re
 import sys
 from enum import Enum, Flag
 from functools import lru_cache, reduce
+from string.templatelib import Template
 from types import FunctionType, SimpleNamespace
 from typing import Any
 
@@ -30,11 +31,13 @@ from kvlab.design.disk.object_layout import (
     FIXED_BASES,
     PLAIN,
     RULES,
+    SENTINELS,
     WORD,
     contents,
     has_state_by_position,
     is_named_tuple,
     is_plain,
+    is_your_sentinel,
     is_yours,
     layout_of,
     make,
@@ -53,6 +56,7 @@ _REUSED_BYTES_MAX = 4096
 DEPTH_CERTAIN = 100
 """Levels of a value that every Python can pack. Beyond them, pickle may reach the recursion limit."""
 
+_SENTINEL = "a sentinel"
 _ADVICE = "Use Python's collections and simple classes, and keep an object out of its own sets and keys"
 
 
@@ -124,16 +128,17 @@ class Packer:
             )
 
     def named(self, name: str, was: str | None = None) -> Any:
-        """Return the class or the function that has this name in the file, and still has the shape `was`."""
-        if not is_yours(found := self._found(name)):
-            raise TypeError(f"there is no class {name} any more")
+        """Return the file's class, function or sentinel with this name, if it still has the shape `was`."""
+        if not (is_yours(found := self._found(name)) or is_your_sentinel(found)):
+            raise TypeError(f"there is no {'sentinel' if was == _SENTINEL else 'class'} {name} any more")
         if was is not None and was != _shape(found):
             raise TypeError(f"{name} is no longer {was}" if was else f"{name} is {_shape(found)} now")
         return found
 
-    def name_of(self, thing: type | FunctionType) -> str | None:
+    def name_of(self, thing: Any) -> str | None:
         """Return its name in the file. In `Entry = namedtuple("entry", ...)`, that's the variable's."""
-        if self._found(own_name := thing.__qualname__) is thing:
+        own_name: str = getattr(thing, "__qualname__", thing.__name__)
+        if self._found(own_name) is thing:
             return own_name
         names: dict[str, object] = vars(self.module)
         return next((name for name, value in names.items() if value is thing), None)
@@ -168,7 +173,7 @@ class _Pickler(pickle.Pickler):
         kind: type = type(thing)
         if thing is _class or is_plain(thing):
             return NotImplemented
-        if is_yours(thing) and (name := self.packer.name_of(thing)):
+        if (is_yours(thing) or is_your_sentinel(thing)) and (name := self.packer.name_of(thing)):
             if self.to_save:
                 self.packer.require_at_start(name)
             return _class, (name, _shape(thing))
@@ -176,10 +181,16 @@ class _Pickler(pickle.Pickler):
             self.in_doubt = not _is_certain(thing)
         if is_yours(kind) or (is_plain(kind) and isinstance(thing, Exception)):
             return _by_names(thing)
+        if kind is Template:  # pickle would name a private function
+            return Template, tuple(thing)
         if is_plain(kind) or _is_saved_by_us(kind):
             return NotImplemented
         if kind is FunctionType and _is_constant(thing):
             return Default, (thing(),)
+        if kind in SENTINELS:
+            raise TypeError(
+                f"{thing!r} can't travel or be saved. Define this sentinel at the top level of your file"
+            )
         name = getattr(thing, "__qualname__", f"a {kind.__name__}")
         raise TypeError(
             f"{name} can't travel or be saved. Use numbers, texts, tuples, lists, dicts, sets, or a class "
@@ -259,6 +270,8 @@ def _shape(kind: Any) -> str:
     """
     if isinstance(kind, FunctionType):
         return "a function"
+    if type(kind) in SENTINELS:
+        return _SENTINEL
     if issubclass(kind, Enum):
         return "an enum"
     if is_named_tuple(kind):
@@ -288,7 +301,7 @@ def _is_constant(function: FunctionType) -> bool:
     if function.__module__ != MODULE or code.co_argcount or code.co_freevars:
         return False
     used = [known[name] for name in code.co_names if name in known]
-    return all(isinstance(one, type | int | float | str) or one is collections for one in used)
+    return all(isinstance(one, (type, int, float, str, *SENTINELS)) or one is collections for one in used)
 
 
 # -- unpacking -------------------------------------------------------------------------------------
@@ -316,7 +329,7 @@ def plain(name: str) -> Any:
 
 
 def _class(name: str, shape: str) -> type:
-    """Stands in the bytes for a class or a function of the file."""
+    """Stands in the bytes for a class, a function or a sentinel of the file."""
     raise NotImplementedError("only Packer.unpack knows the file")
 
 

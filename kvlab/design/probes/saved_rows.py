@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterator, Mapping
 from typing import Any
 
+from kvlab.design.disk.object_layout import DICTS
 from kvlab.design.previews import in_detail
 from kvlab.trace.events import PREVIEW, Saved
 from kvlab.world.host import Host
@@ -53,7 +54,7 @@ class SavedRowsProbe:
 
     def _note_table(self, row: Hashable) -> None:
         is_of_a_key = any(text in self._store for text in _texts_in(row))
-        if isinstance(dict.get(self._disk, row), dict) and not is_of_a_key:
+        if isinstance(dict.get(self._disk, row), DICTS) and not is_of_a_key:
             _remember(self._tables, row, TABLES_MAX)
         else:
             self._tables.pop(row, None)
@@ -72,13 +73,13 @@ class SavedRowsProbe:
 
     def _named_tables(self) -> Iterator[tuple[str, dict[Any, Any]]]:
         for row in self._tables:
-            if not isinstance(table := dict.get(self._disk, row), dict):
+            if not isinstance(table := dict.get(self._disk, row), DICTS):
                 continue
             yield _name(row), table
             if len(table) > INNER_TABLES_MAX:
                 continue
             for name, inner in table.items():
-                if isinstance(inner, dict):
+                if isinstance(inner, DICTS):
                     yield f"{_name(row)}[{in_detail(name)}]", inner
 
     def _report(self, name: str, texts: list[str], shown: str) -> None:

@@ -15,10 +15,11 @@ from enum import Enum
 from functools import cache, lru_cache
 from itertools import islice
 from operator import is_
+from string.templatelib import Template
 from types import FunctionType, MemberDescriptorType, SimpleNamespace
 from typing import Any, NamedTuple
 
-from kvlab.design.disk.object_layout import is_named_tuple, is_plain, is_yours
+from kvlab.design.disk.object_layout import FROZEN_DICTS, SENTINELS, is_named_tuple, is_plain, is_yours
 from kvlab.design.node import Node
 
 MISSING: Any = object()
@@ -38,6 +39,7 @@ LAST_ENTRIES = 8
 PLAIN = frozenset({str, int, float, bool, bytes, type(None)})
 _SETS = (set, frozenset)
 _CONTAINERS = (dict, tuple, list, deque, *_SETS)
+_IMMUTABLE = (tuple, frozenset, *FROZEN_DICTS)
 _MORE_THAN_FIELDS = (Node, str, int, float, bytes, bytearray)
 
 
@@ -50,6 +52,8 @@ class ObjectCopy:
     """The arguments of an exception have numbers for names."""
     takes_its_fields: bool = False
     """Its class can be called with these fields."""
+    is_constant: bool = False
+    """It's a member of an enum or a sentinel, and `kind` is its name."""
 
     def __eq__(self, other: object) -> bool:
         if type(other) is ObjectCopy:
@@ -82,6 +86,13 @@ class SubclassCopy:
     """How to make one from its entries, such as "defaultdict(list, {})". It's empty if we don't know."""
     names: tuple[str, ...]
     """The fields of a named tuple."""
+
+
+class _HashableDict(dict[Any, Any]):
+    """The base of a frozendict's copy. Reports treat it as any dict, but it can be a key."""
+
+    def __hash__(self) -> int:  # type: ignore[override]
+        return hash(frozenset(self.items()))
 
 
 class Field(NamedTuple):
@@ -261,7 +272,7 @@ class _Copier:
         self.parts += 1
         if type(original) in PLAIN or original is MISSING or original is UNSEEN:
             return original
-        self.can_change |= type(original) not in (tuple, frozenset)
+        self.can_change |= type(original) not in _IMMUTABLE
         if self.parts > self._parts_max or len(self._inside) > DEPTH_MAX or id(original) in self._inside:
             return self._inexact(UNSEEN)
         self._inside.add(id(original))
@@ -280,7 +291,14 @@ class _Copier:
             is_constant = kind is tuple and all(map(is_, entries, original))
             return original if is_constant else entries  # `is` then compares it at once
         if issubclass(kind, Enum):
-            return self._inexact(ObjectCopy(f"{kind.__name__}.{_fields(original).get('_name_')}", {}, True))
+            return self._inexact(
+                ObjectCopy(f"{kind.__name__}.{_fields(original).get('_name_')}", {}, True, True)
+            )
+        if kind in SENTINELS:
+            return self._inexact(ObjectCopy(original.__name__, {}, True, True))
+        if kind is Template:
+            parts = {"strings": original.strings, "values": self.copy(original.values)}
+            return self._inexact(ObjectCopy("Template", parts))
         if base := _base_of(kind):
             entries = self._copy_container(original, base)
             if not is_yours(kind) or not (fields := self._copy_fields(original)):
@@ -309,8 +327,8 @@ class _Copier:
         return deque(entries, original.maxlen) if type(original) is deque else base(entries)
 
     def _copy_dict(self, original: Any) -> Any:
-        parts_before, length = self.parts, dict.__len__(original)
         view = _dict_class(original).items(original)
+        parts_before, length = self.parts, len(view)
         items = [self._copy_item(*item) for item in islice(reversed(view), LAST_ENTRIES)][::-1]
         others = length - len(items)
         if self._has_room(others, parts_before):
@@ -348,14 +366,17 @@ class _Copier:
 
 
 def _base_of(kind: Any) -> Any:
+    """Return the class of Python that the copy of a container extends. For a frozendict, that's `dict`."""
     if kind in _CONTAINERS:
         return kind
+    if issubclass(kind, FROZEN_DICTS):
+        return dict
     return next((base for base in _CONTAINERS if issubclass(kind, base)), None)
 
 
 def _dict_class(original: object) -> Any:
     """After `move_to_end`, the methods of `dict` still give the old order."""
-    return OrderedDict if issubclass(type(original), OrderedDict) else dict
+    return next(base for base in (OrderedDict, dict, *FROZEN_DICTS) if issubclass(type(original), base))
 
 
 def _class_of_copy(original: Any) -> Any:
@@ -372,6 +393,8 @@ def _class_of_copy(original: Any) -> Any:
         call = f"defaultdict({factory.__name__}, {{}})" if type(factory) is type else ""
     elif is_yours(kind) and (type(kind.__init__) is FunctionType or issubclass(kind, defaultdict | deque)):
         call = ""
+    if issubclass(kind, FROZEN_DICTS):
+        base = _HashableDict
     return _subclass(kind.__name__, base, call, kind._fields if is_named_tuple(kind) else ())
 
 

@@ -157,8 +157,9 @@ class _Writer:
             return GAP
         if isinstance(value, ObjectCopy):
             self.is_exact &= value.takes_its_fields
-            is_an_enum = "." in value.kind
-            return value.kind if is_an_enum else f"{value.kind}({self._fields(value.fields, levels - 1)})"
+            return (
+                value.kind if value.is_constant else f"{value.kind}({self._fields(value.fields, levels - 1)})"
+            )
         return self._with_its_class(value) if self.room is None else self._entries(value, levels - 1)
 
     def _inexact(self, text: str) -> str:

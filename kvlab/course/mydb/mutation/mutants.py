@@ -72,8 +72,8 @@ def new_lines(text: str, earlier: str) -> set[int]:
 
 
 def _parts_on_one_line(node: ast.AST) -> Iterator[tuple[ast.AST, int]]:
-    """Yield the parts of the code with their line, but for f-strings and statements that only print."""
-    if isinstance(node, ast.JoinedStr):
+    """Yield the parts of the code with their line, but for f-strings, t-strings and prints."""
+    if isinstance(node, ast.JoinedStr | ast.TemplateStr):
         return
     if isinstance(node, ast.Expr) and ast.unparse(node).lower().startswith(ONLY_PRINT):
         return
