@@ -120,13 +120,13 @@ def test_a_checkpoint_waits_for_the_drive_on_macos(file: Path, monkeypatch: pyte
 def test_data_of_a_newer_kvlab_is_refused_and_not_changed(file: Path, running: SqliteDisk) -> None:
     running.close()
     newer = sqlite3.connect(file)
-    newer.execute("PRAGMA user_version = 6")
+    newer.execute("PRAGMA user_version = 7")
     newer.close()
     before = file.read_bytes()
     with pytest.raises(UserError) as refused:
         stored(file)
     assert str(refused.value) == (
-        f"{file} is from a newer kvlab (format 6, and this one reads up to 5). Update kvlab, or choose "
+        f"{file} is from a newer kvlab (format 7, and this one reads up to 6). Update kvlab, or choose "
         "another --data-dir"
     )
     assert file.read_bytes() == before

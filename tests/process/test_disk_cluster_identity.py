@@ -78,7 +78,7 @@ def test_labeled_files_have_a_format_that_an_older_kvlab_refuses(old: Path) -> N
     gift(old)
     for path in old.iterdir():
         with closing(sqlite3.connect(path)) as file:
-            assert file.execute("PRAGMA user_version").fetchone() == (5,)
+            assert file.execute("PRAGMA user_version").fetchone() == (6,)
 
 
 @pytest.mark.parametrize("is_labeled", [False, True])

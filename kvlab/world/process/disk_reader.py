@@ -26,10 +26,11 @@ from typing import BinaryIO, NamedTuple
 from kvlab.errors import UserError
 from kvlab.system import OS, shell
 
-FORMAT = 5
+FORMAT = 6
 """The version of what kvlab stores. Formats 0 and 1 have no label: see disk_identity.py. Formats 2 and 3 have
 the objects of a design in other forms: see design/disk/old_formats.py. Up to format 4, a design's
-members were always n1, n2, ... without a gap, so an older kvlab would start the wrong ones."""
+members were always n1, n2, ... without a gap, so an older kvlab would start the wrong ones. Format 6
+adds sentinels and t-strings to the values of a design."""
 
 LOCK_WAIT_S = 0.5
 """How long to wait for a cluster that is just ending."""
