@@ -108,14 +108,14 @@ def each_claim(wanted):
 
 
 @pytest.mark.long
-@pytest.mark.corpus(chapter=lambda case: case["chapter"].number)
+@pytest.mark.corpus(chapter="chapter")
 @each_claim(lambda claim: not claim.python)
 def test_a_scenario_shows_the_claim(chapter, claim):
     assert_shown(chapter, claim)
 
 
 @pytest.mark.long
-@pytest.mark.corpus(chapter=lambda case: case["chapter"].number)
+@pytest.mark.corpus(chapter="chapter")
 @each_claim(lambda claim: claim.run and "seed=" not in claim.run)
 @each_seed(5, fixed=(2,))
 def test_the_claim_is_no_luck_of_one_seed(chapter, claim, seed):
@@ -158,7 +158,7 @@ def test_each_condition_in_a_chapter_belongs_to_a_claim(lesson, page):
 
 
 @pytest.mark.long
-@pytest.mark.corpus(chapter=lambda case: case["chapter"].number)
+@pytest.mark.corpus
 @each_chapter
 def test_each_explanation_of_an_exam_goes_with_the_answers_that_it_explains(chapter):
     path = chapter.file("exam.toml")
@@ -170,7 +170,7 @@ def test_each_explanation_of_an_exam_goes_with_the_answers_that_it_explains(chap
 
 
 @pytest.mark.long
-@pytest.mark.corpus(chapter=lambda case: case["chapter"].number)
+@pytest.mark.corpus
 @each_chapter
 def test_each_explanation_of_a_prediction_goes_with_the_answer_that_it_explains(chapter):
     path = chapter.file("predict.scenario")
