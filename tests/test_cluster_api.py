@@ -308,3 +308,12 @@ def test_a_design_has_no_pieces_and_its_first_crash_is_raised_once(tmp_path):
         with pytest.raises(OwnCodeFailed, match=r"n1 has a bug: .*ZeroDivisionError"):
             cluster.wait("2s")
         cluster.wait("2s")
+
+
+@pytest.mark.parametrize("microseconds", [1500, 400, -1500])
+def test_timedelta_with_a_part_of_a_millisecond_is_refused(microseconds):
+    duration = timedelta(microseconds=microseconds)
+    with pytest.raises(kvlab.UserError, match="whole milliseconds"):
+        kvlab.Cluster(1, service_time=duration)
+    with kvlab.Cluster(1) as cluster, pytest.raises(kvlab.UserError, match="whole milliseconds"):
+        cluster.skew("n1", duration)
