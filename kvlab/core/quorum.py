@@ -64,7 +64,7 @@ class Tally:
             f"(needed {self.need} of {len(self.of)})",
             *self.refusals,
             if_maybe if self.maybe else if_not,
-            f"Restart {listed(self.failed)}, or heal the network" if self.failed else "",
+            IF_MARKED_AS_FAILED if self.failed else "",
             "Read again" if doing == "the read" and not self.failed else "",
         ]
         text = " ".join([f"{sentence.rstrip('.')}." for sentence in sentences if sentence])
@@ -76,6 +76,8 @@ class Tally:
         return f"a stand-in for {replica}" if by_a_stand_in else replica
 
 
+IF_MARKED_AS_FAILED = "Restart what is dead, heal the network, or lower the load"
+"""A node that is only busy gets marked too."""
 WORDS = {
     "the write": ("stored it", "Later reads may find it. Read before you retry", "Nothing was written"),
     "the delete": ("deleted it", "Later reads may still find it. Delete it again", "Nothing was deleted"),

@@ -140,7 +140,7 @@ async def _install(transfer: Transfer[Any], others: list[NodeId], change: Change
         if len(refused) == len(others):
             raise RingChangeFailed(
                 f"the others didn't hear from {transfer.env.me} for too long, so they aborted the change. "
-                "Heal the network and try again"
+                "Heal the network, or lower the load. Then try again"
             )
     if transfer.ring != ring:
         raise RingMoved(transfer.ring)
@@ -161,10 +161,11 @@ def explain(error: OperationError, dead: tuple[NodeId, ...]) -> str:
         return str(error)
     peer = error.peer
     if dead:  # to remove the silent node instead would need the dead one
-        todo = f"Restart {peer} (`restart {peer} empty` if its data is gone), or heal the network"
+        todo = f"restart it (`restart {peer} empty` if its data is gone)"
     else:
-        todo = f"Restart {peer}, or heal the network, or remove {peer} if it won't come back"
+        todo = f"restart it, or remove {peer} if it won't come back"
     return (
         f"{error}. A ring change needs every member: if two halves disagreed about the owner of a key, "
-        f"they would lose writes. {todo}. Then try again"
+        f"they would lose writes. If {peer} is only busy, lower the load. If it's cut off, heal the network. "
+        f"If it's dead, {todo}. Then try again"
     )

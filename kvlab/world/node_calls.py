@@ -18,7 +18,7 @@ from msgspec.structs import replace
 from kvlab.copies import Copy, Item, Key, Sibling, Siblings
 from kvlab.core.contexts import context_in, context_of
 from kvlab.env import Work
-from kvlab.errors import OperationError, Outcome, UserError
+from kvlab.errors import OperationError, Outcome, PeerSilent, RingChangeFailed, UserError
 from kvlab.messages import Member, NodeId, OpId, RingSpec, Write
 from kvlab.services import ring_change
 from kvlab.stages.protocols import WithElections, WithHints
@@ -173,9 +173,11 @@ async def leave(host: Host, node: NodeId, dead: tuple[NodeId, ...]) -> Changed:
         if handoff is not None:
             await handoff.retire()  # a node that leaves first delivers the hints it keeps
         moved = await ring_change.leave(host.transfer(), node, dead)
-    except OperationError:
+    except OperationError as error:
         if handoff is not None:
             handoff.stay()
+        if isinstance(error, PeerSilent):  # the owner of a hint
+            raise RingChangeFailed(ring_change.explain(error, dead)) from error
         raise
     return Changed(host.ring, moved)
 

@@ -54,7 +54,7 @@ class ResizeCommands(MemberRestart):
             except OperationError as error:
                 raise RingChangeFailed(
                     f"{error}, so {name} didn't join. The ring hasn't changed. "
-                    f"Heal the network, then add {name} again"
+                    f"Heal the network, or lower the load. Then add {name} again"
                 ) from error
             await self._push_faults()
             return await self._change_ring(name, node_calls.join, info.member)

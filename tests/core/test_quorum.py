@@ -55,7 +55,7 @@ def test_a_write_has_failed_if_too_few_replicas_are_alive() -> None:
     assert missing.outcome is Outcome.FAILED
     assert str(missing) == (
         "write failed: n2 and n3 are marked as failed (needed 2 of 3). Nothing was written. "
-        "Restart n2 and n3, or heal the network."
+        "Restart what is dead, heal the network, or lower the load."
     )
 
 
@@ -75,7 +75,9 @@ def test_a_failed_read_says_to_read_again_or_to_restart_dead_replicas_first() ->
     tally.add(N2, PeerSilent("n2", 500))
     assert str(tally.missing("the read")).endswith("(needed 2 of 3). Read again.")
     tally.add(N3, PeerFailed("n3"))
-    assert str(tally.missing("the read")).endswith("(needed 2 of 3). Restart n3, or heal the network.")
+    assert str(tally.missing("the read")).endswith(
+        "(needed 2 of 3). Restart what is dead, heal the network, or lower the load."
+    )
 
 
 def newest(a: Item | None, b: Item | None) -> Item | None:

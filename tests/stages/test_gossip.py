@@ -125,7 +125,7 @@ def test_with_too_few_replicas_left_nothing_is_sent_or_written() -> None:
                 assert (result.outcome, result.error) == (Outcome.FAILED, "QuorumNotReached")
                 assert result.took_ms == 0
                 assert f"{one} and {two} are marked as failed (needed 2 of 3)" in result.text
-                assert f"Restart {one} and {two}, or heal the network" in result.text
+                assert "Restart what is dead, heal the network, or lower the load" in result.text
             assert "Nothing was written" in write.text
             for node in (one, two, three):
                 assert sent(told, node) == []
@@ -213,7 +213,7 @@ def test_an_outage_moves_no_key_and_does_not_change_the_ring() -> None:
 def test_the_ring_cannot_change_until_a_failed_member_is_removed() -> None:
     async def body(world: SimWorld) -> None:
         await found_dead(world, NodeId("n2"))
-        with pytest.raises(KvlabError, match=r"n2 didn't answer.* Restart n2, .* remove n2"):
+        with pytest.raises(KvlabError, match=r"n2 didn't answer.* If it's dead, restart it, or remove n2"):
             await world.add("n6")
         await world.remove("n2")
         await world.add("n6")

@@ -279,7 +279,7 @@ def test_the_advice_for_two_dead_nodes_leads_to_a_ring_without_them() -> None:
             await world.kill("n2")
             with pytest.raises(RingChangeFailed, match="or remove n1 if it won't come back"):
                 await world.add("n6")
-            with pytest.raises(RingChangeFailed, match=r"Restart n2 \(`restart n2 empty` if"):
+            with pytest.raises(RingChangeFailed, match=r"restart it \(`restart n2 empty` if"):
                 await world.remove("n1")
             await world.restart("n2", empty=True)
             await world.remove("n1")
