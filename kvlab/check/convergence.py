@@ -16,6 +16,9 @@ from kvlab.messages import NodeId
 
 Copies = Mapping[Key, Mapping[NodeId, Sequence[bytes] | None]]
 """What each replica of each key has: () is nothing, and None means that the node couldn't be asked."""
+REPLICAS_SHOWN = 5
+SHARED_ROOM = 30
+"""The characters for the siblings that all replicas have. If those need more, a report only counts them."""
 
 
 def differences(copies: Copies) -> list[str]:
@@ -23,9 +26,23 @@ def differences(copies: Copies) -> list[str]:
     found = []
     for key in _differing(copies):
         held = {node: values for node, values in copies[key].items() if values is not None}
-        each = ", ".join(f"{node} has {in_words(values)}" for node, values in held.items())
-        found.append(f"{in_words([key])}: {each}")
+        found.append(f"{in_words([key])}: {_what_each_has(held)}")
     return found
+
+
+def _what_each_has(held: Mapping[NodeId, Sequence[bytes]]) -> str:
+    """Say what differing replicas have. Of many replicas or siblings, show the ones that differ."""
+    first_with = {frozenset(values): node for node, values in reversed([*held.items()])}
+    nodes = [*held]
+    if len(nodes) > REPLICAS_SHOWN:
+        nodes = [node for node in held if node in first_with.values()][:REPLICAS_SHOWN]
+    shared = frozenset.intersection(*first_with)
+    if len(in_words(sorted(shared))) <= SHARED_ROOM:
+        shared = frozenset()
+    each = [f"{node} has {in_words([one for one in held[node] if one not in shared])}" for node in nodes]
+    besides = f"besides what all have (values: {len(shared)}), " if shared else ""
+    others = f" ({len(nodes)} of {len(held)} replicas shown)" if len(nodes) < len(held) else ""
+    return f"{besides}{', '.join(each)}{others}"
 
 
 def _differing(copies: Copies) -> Iterator[Key]:

@@ -15,15 +15,20 @@ from collections.abc import Iterable, Sequence
 from enum import StrEnum
 from math import inf
 from operator import attrgetter
+from zlib import crc32
 
 import msgspec
 
 from kvlab.copies import Key
 from kvlab.errors import KvlabError, Outcome
-from kvlab.text.script_words import listed, quoted
+from kvlab.text.script_words import quoted
 
 WITNESS_MAX = 4
 """The operations that a proof shows. Only one against `linearizable` can need more (minimal_violation.py)."""
+WORD_MAX = 60
+"""The characters of a key or a value that a report shows in full."""
+VALUES_ROOM = 60
+"""The characters after which a report only counts the other siblings."""
 
 
 class Operation(msgspec.Struct, frozen=True):
@@ -47,14 +52,14 @@ class Operation(msgspec.Struct, frozen=True):
     """What a write's client had seen: the values that it replaces. None: it replaces everything before it."""
 
     def __str__(self) -> str:
-        value = f" {quoted(self.value)}" if self.value is not None else ""
-        what = f"{self.verb} {quoted(self.key)}{value} via {self.session}"
+        value = f" {shortened(self.value)}" if self.value is not None else ""
+        what = f"{self.verb} {shortened(self.key)}{value} via {self.session}"
         outcome = str(self.outcome)
         if self.kind == "cas":
-            what += f" if {listed(self.expected)}"
+            what += f" if {in_a_row(self.expected)}"
             outcome = outcome if self.is_write else "failed: the value was another one"
         elif self.kind == "get" and self.outcome is Outcome.OK:
-            what += f" = {listed(self.found)}"
+            what += f" = {in_a_row(self.found)}"
         return f"{self.start_ms:8.0f} to {self.end_ms:.0f} ms  {what}  {outcome}"
 
     @property
@@ -178,4 +183,27 @@ def illegal(
 
 def in_words(values: Sequence[bytes]) -> str:
     """Write values for a sentence: `milk`, `milk and bread`, `nothing`."""
-    return " and ".join(map(quoted, values)) or "nothing"
+    return " and ".join(_first_words(values)) or "nothing"
+
+
+def in_a_row(values: Sequence[bytes]) -> str:
+    """Write values as a scenario does: `milk`, `milk bread`, `missing`."""
+    return " ".join(_first_words(values, more="and {} more")) or "missing"
+
+
+def _first_words(values: Sequence[bytes], more: str = "{} more") -> list[str]:
+    """Return a word for each value that has room, and one for the number of the others."""
+    words: list[str] = []
+    for value in values:
+        if len(" ".join(words)) > VALUES_ROOM:
+            return [*words, more.format(len(values) - len(words))]
+        words.append(shortened(value))
+    return words
+
+
+def shortened(data: bytes) -> str:
+    """Write a key or a value. A long one gets a checksum, so two that begin alike still look different."""
+    word = quoted(data)
+    if len(word) <= WORD_MAX:
+        return word
+    return f"{word[: WORD_MAX // 2]}... ({len(data):,} bytes, checksum {crc32(data):08x})"

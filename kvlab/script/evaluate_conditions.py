@@ -6,12 +6,12 @@ import math
 import operator
 from collections.abc import Callable, Sequence
 
+from kvlab.check.history import in_a_row
 from kvlab.errors import NoSuchReplica, OperationError, Outcome, UserError
 from kvlab.script import conditions
 from kvlab.script.client import Client
 from kvlab.script.commands import Get
 from kvlab.script.step_result import Finding
-from kvlab.text.script_words import listed
 from kvlab.world.control_messages import Changed, Result
 
 _COMPARE: dict[str, Callable[[float, float], bool]] = {
@@ -64,7 +64,7 @@ async def _find(client: Client, condition: conditions.Condition) -> Finding:
             result = await client.operate(Get(key))
             if result.outcome is not Outcome.OK:
                 return Finding(False, f"the read via {result.via} ended as {_ended(result)}")
-            return _counted(op, len(result.values), count, f"({listed(result.values)})")
+            return _counted(op, len(result.values), count, f"({in_a_row(result.values)})")
         case conditions.Sees(node, other, op, belief):
             observer, observed = await resolve(node), await resolve(other)
             seen = await world.belief(observer, observed)
@@ -133,7 +133,7 @@ def _counted(op: str, found: int, wanted: int, what: str) -> Finding:
 
 def _same_values(op: str, wanted: Sequence[bytes], found: Sequence[bytes], where: str) -> Finding:
     """Compare the values as sets, because siblings have no order."""
-    return Finding((set(wanted) == set(found)) is (op == "="), f"{listed(found)}{where}")
+    return Finding((set(wanted) == set(found)) is (op == "="), f"{in_a_row(found)}{where}")
 
 
 def _ended(result: Result) -> str:
