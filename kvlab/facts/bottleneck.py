@@ -10,7 +10,7 @@ import msgspec
 
 from kvlab.copies import Key
 from kvlab.errors import listed
-from kvlab.facts.load import LoadSummary, ServerLoad
+from kvlab.facts.load import LoadFigures, ServerLoad
 from kvlab.messages import NodeId
 from kvlab.text.script_words import quoted
 
@@ -52,7 +52,7 @@ class Bottleneck(msgspec.Struct, frozen=True):
     busy: float = 0.0
 
 
-def find_bottleneck(summary: LoadSummary) -> Bottleneck:
+def find_bottleneck(summary: LoadFigures) -> Bottleneck:
     """Return the bottleneck during these samples. Give it a second or more, or chance decides."""
     measured = len(summary.servers)
     if not measured:

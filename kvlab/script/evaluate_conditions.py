@@ -110,19 +110,18 @@ async def _of_load(client: Client, condition: conditions.OfLoad) -> Finding:
         case conditions.OfferedAre(op, count):
             return _counted(op, figures.offered, count, "requests")
         case conditions.ServedIs(percent=percent):
-            return Finding(compare(100 * figures.served / figures.offered, percent), served)
+            return Finding(compare(round(100 * (figures.served_share or 0), 9), percent), served)
         case conditions.LatencyIs(which, ms=ms):
             found_ms = {"mean": figures.mean_ms, "p50": figures.p50_ms, "p99": figures.p99_ms}[which]
             if found_ms is None:
                 return Finding(compare(math.inf, ms), f"no {which}, with only {served}")
             return Finding(compare(found_ms, ms), f"{found_ms:g} ms")
         case conditions.BusyIs(node, percent=percent):
-            if not figures.busy:
+            if figures.busiest is None:
                 raise UserError(
                     "no node is ever busy without a service time. Add service-time=5ms to `cluster`"
                 )
-            busiest = max(figures.busy, key=figures.busy.__getitem__)
-            name = busiest if node is None else await client.places.resolve(node)
+            name = figures.busiest if node is None else await client.places.resolve(node)
             busy = round(100 * figures.busy.get(name, 0.0), 2)
             return Finding(compare(busy, percent), f"{name} {busy:g}% busy")
 

@@ -5,13 +5,15 @@ would hide the long latencies. A client that runs out of patience only stops wai
 cluster. There is a limit on operations in flight. Above it, a request is held back, and counts as offered but
 not served. So does one that this machine is too busy to start on time.
 
-A load that fills the store is different: it must leave no key out, so it waits for a cluster that is slow.
+A load that fills the store must leave no key out, so it sends only a few writes at a time. The others wait in
+line. That time is part of their latency, and can make them late.
 """
 
 from __future__ import annotations
 
 import asyncio
-from collections import Counter
+import math
+from collections import deque
 from collections.abc import Awaitable, Callable, Iterator
 from itertools import accumulate
 from random import Random
@@ -21,14 +23,13 @@ import msgspec
 
 from kvlab.copies import Key
 from kvlab.errors import NoAnswer, Outcome
+from kvlab.facts.load import LoadFigures
 from kvlab.messages import NodeId, OpId
 from kvlab.script.commands import Load, SetLoad
-from kvlab.script.load_figures import LoadFigures
 from kvlab.script.load_meter import Attempt, LoadMeter
 from kvlab.script.load_staleness import StaleReadDetector
 from kvlab.trace.events import SAMPLE_MS
 from kvlab.trace.request_counts import RequestCounts
-from kvlab.trace.time_series import percentile
 from kvlab.world.control_messages import Result
 from kvlab.world.coroutine_stepping import wake
 from kvlab.world.world import World
@@ -52,39 +53,12 @@ class Request(NamedTuple):
     kind: str
     key: Key
     value: bytes
-    via: NodeId | None = None
+    via: NodeId
     op: OpId = OpId("")
     """Its name in messages. "": the node picks one."""
 
 
 Perform = Callable[[Request], Awaitable[Result]]
-
-
-class OutcomeCounts:
-    """The answers to a load, timed by the coordinators. Steps of 0.1 ms keep its size from growing."""
-
-    def __init__(self) -> None:
-        self.outcomes: Counter[Outcome] = Counter()
-        self.tenths: Counter[int] = Counter()
-        self.max_ms = 0.0
-        self.held_back = 0
-
-    def __str__(self) -> str:
-        counts = ", ".join(f"{self.outcomes[outcome]} {outcome}" for outcome in Outcome)
-        held_back = f", {self.held_back} held back" if self.held_back else ""
-        return (
-            f"{self.outcomes.total()} operations: {counts}{held_back}; "
-            f"p50 {self.percentile(0.5):.1f} ms, p99 {self.percentile(0.99):.1f} ms, max {self.max_ms:.1f} ms"
-        )
-
-    def add(self, result: Result) -> None:
-        self.outcomes[result.outcome] += 1
-        self.tenths[round(result.took_ms * 10)] += 1
-        self.max_ms = max(self.max_ms, result.took_ms)
-
-    def percentile(self, share: float) -> float:
-        """Return the nearest-rank percentile of the latencies, in ms, or 0 if there are none."""
-        return percentile(self.tenths, share) / 10
 
 
 class LoadGenerator:
@@ -103,7 +77,6 @@ class LoadGenerator:
         self.load = load
         """With its current settings."""
         self.since_ms = world.at_ms()
-        self.outcomes = OutcomeCounts()
         self._world, self._meter, self._perform, self._name = world, meter, perform, name
         self._random = Random(f"{world.config.seed} {name}")
         self._gaps = Random(f"{world.config.seed} {name} arrivals")
@@ -114,6 +87,7 @@ class LoadGenerator:
         self._weights = list(accumulate(1 / rank if load.zipf else 1.0 for rank in ranks))
         self._counts = RequestCounts()
         self._staleness = StaleReadDetector()
+        self._line: deque[tuple[int, float]] = deque()  # a fill's unsent writes: number, and time of arrival
         self._clients: set[asyncio.Task[None]] = set()
         self._attempts: set[asyncio.Task[Result]] = set()  # also those whose client has left
         self._errors: list[Exception] = []
@@ -149,15 +123,17 @@ class LoadGenerator:
             # A node that has left meanwhile may have been the busiest.
             worked = [node for node, ms in meter.busy_ms.items() if ms > before_ms[node]]
             busy_ms = {node: meter.busy_ms[node] - before_ms[node] for node in (*members, *worked)}
+            await self._empty_line(going)
             await asyncio.gather(*self._clients)
             if self._is_sampling:
                 await meter.flush()
         finally:  # no await here: the garbage collector ends the loads of a simulation that was dropped
+            self._line.clear()
             if self._is_sampling:
                 meter.stop()
         if self._errors:
             raise self._errors[0]
-        return LoadFigures.from_counts(self._counts, duration_ms, busy_ms)
+        return LoadFigures(round(duration_ms, 3), self._counts, busy_ms)
 
     def _start_sampling_if_needed(self) -> None:
         """Let the meter sample until the load ends. Otherwise, a node's busy time would die with the node."""
@@ -189,7 +165,7 @@ class LoadGenerator:
             if due_ms is None or not going():
                 return
             number += 1
-            await self._arrive(number, is_late=early_ms < -LATE_MS_MAX)
+            self._arrive(number, behind_ms=max(0.0, -early_ms))
             due_ms = next(times, None)
 
     def _arrival_times(self, from_ms: float, to_ms: float) -> Iterator[float]:
@@ -203,44 +179,66 @@ class LoadGenerator:
             for i in range(rate * round(to_ms - from_ms) // 1000):
                 yield from_ms + i * 1000 / rate
 
-    async def _arrive(self, number: int, *, is_late: bool) -> None:
-        """Start the client of one request."""
-        load, name = self.load, f"{self._name}.{number}"
-        value = name.encode() if load.value is None else load.value
+    def _arrive(self, number: int, *, behind_ms: float) -> None:
+        """Start the client of one request, which was due `behind_ms` ago."""
+        load, arrived_ms = self.load, self._world.at_ms() - behind_ms
         for counts in self._all_counts():
             counts.offered += 1
         if load.fill is not None:
-            request = Request("put", b"%s%d" % (load.fill, number), value)
-            if len(self._clients) >= FILL_IN_FLIGHT_MAX:
-                await asyncio.wait(self._clients, return_when=asyncio.FIRST_COMPLETED)
+            self._line.append((number, arrived_ms))
+            self._send_from_line()
+            return
+        reads = READS_PERCENT if load.reads is None else load.reads
+        kind = "get" if self._random.random() < reads / 100 else "put"
+        key, via = self._choose_key(), self._choose_node()
+        limit = MODELED_IN_FLIGHT_MAX if self.models_overload else IN_FLIGHT_MAX
+        if behind_ms > LATE_MS_MAX or max(len(self._clients), len(self._attempts)) >= limit:
+            self._count_unserved(kind, "held_back")
         else:
-            reads = READS_PERCENT if load.reads is None else load.reads
-            kind = "get" if self._random.random() < reads / 100 else "put"
-            request = Request(kind, self._choose_key(), value, self._choose_node())
-            limit = MODELED_IN_FLIGHT_MAX if self.models_overload else IN_FLIGHT_MAX
-            if is_late or max(len(self._clients), len(self._attempts)) >= limit:
-                self.outcomes.held_back += 1
-                self._count_unserved(request, "held_back")
-                return
-        client = asyncio.create_task(self._client(request, name))
+            self._start_client(number, arrived_ms, kind, key, via)
+
+    def _send_from_line(self) -> None:
+        """Send the writes of a fill for which there is room, through the first node that is up."""
+        while self._line and len(self._clients) < FILL_IN_FLIGHT_MAX:
+            number, arrived_ms = self._line.popleft()
+            via = (self._world.up() or self._world.members())[0]
+            self._start_client(number, arrived_ms, "put", b"%s%d" % (self.load.fill, number), via)
+
+    async def _empty_line(self, going: Callable[[], bool]) -> None:
+        """Wait until all writes of a fill are sent. If the load is stopped, the rest is held back."""
+        while self._line and going():
+            await asyncio.wait(self._clients, return_when=asyncio.FIRST_COMPLETED)
+        for _ in self._line:
+            self._count_unserved("put", "held_back")
+        self._line.clear()
+
+    def _start_client(self, number: int, arrived_ms: float, kind: str, key: Key, via: NodeId) -> None:
+        name = f"{self._name}.{number}"
+        value = name.encode() if self.load.value is None else self.load.value
+        client = asyncio.create_task(self._client(Request(kind, key, value, via), name, arrived_ms))
         self._clients.add(client)
-        client.add_done_callback(self._clients.discard)
+        client.add_done_callback(self._end_client)
+
+    def _end_client(self, client: asyncio.Task[None]) -> None:
+        self._clients.discard(client)
+        if not client.cancelled():
+            self._send_from_line()
 
     def _choose_key(self) -> Key:
         if self.load.hot and self._random.random() < self.load.hot / 100:
             return self._keys[0]
         return self._random.choices(self._keys, cum_weights=self._weights)[0]
 
-    def _choose_node(self) -> NodeId | None:
+    def _choose_node(self) -> NodeId:
         if up := self._world.up():
             return self._random.choice([node for node in up if node != self._avoided] or up)
-        return self._world.members()[0] if self.models_overload else None  # there, the request fails
+        return self._world.members()[0]  # there, the request fails
 
     # -- one client ------------------------------------------------------------------------------
 
-    async def _client(self, request: Request, name: str) -> None:
+    async def _client(self, request: Request, name: str, arrived_ms: float) -> None:
         """Try a request until it's served, or no retry is left."""
-        load, began_ms = self.load, self._world.at_ms()
+        load = self.load
         newest_ms = self._staleness.newest_ms(request.key)
         try:
             result = await self._attempt(request, name, load.patience)
@@ -255,17 +253,25 @@ class LoadGenerator:
                 result = await self._attempt(request, again, load.patience)
         except Exception as error:
             self._errors.append(error)
-            self._count_unserved(request, "failed")
+            self._count_unserved(request.kind, "failed")
             return
+        took_ms = self._world.at_ms() - arrived_ms
         if result is None or result.error == NoAnswer.__name__:
-            self._count_unserved(request, "late")
+            self._count_unserved(request.kind, "late")
         elif result.outcome is not Outcome.OK:
-            self._count_unserved(request, "failed")
+            self._count_unserved(request.kind, "failed")
+        elif load.fill is not None and took_ms > self._longest_wait_ms(load):
+            self._count_unserved(request.kind, "late")
         else:
             is_stale = request.kind == "get" and self._staleness.is_stale(
                 request.key, result.values, newest_ms
             )
-            self._count_served(request, self._world.at_ms() - began_ms, is_stale=is_stale)
+            self._count_served(request.kind, took_ms, is_stale=is_stale)
+
+    def _longest_wait_ms(self, load: Load) -> float:
+        """Return how long a client waits for all its attempts together."""
+        patience_ms = min(load.patience or math.inf, self._world.call_timeout_ms)
+        return patience_ms * (1 + (load.retries or 0))
 
     async def _attempt(self, request: Request, name: str, patience_ms: int | None) -> Result | None:
         """Send a request once. Return its result, or None if that takes longer than `patience_ms`."""
@@ -278,8 +284,6 @@ class LoadGenerator:
             result = await self._perform(request)
         else:
             result = await self._perform_within(request, patience_ms)
-        if result is not None:
-            self.outcomes.add(result)
         if result is None or result.outcome is not Outcome.OK:
             attempt.abandoned_ms = self._world.at_ms()
         elif request.kind == "put":
@@ -304,14 +308,14 @@ class LoadGenerator:
         """Return the counts of the whole load, and those of the meter's current sample."""
         return self._counts, self._meter.counts
 
-    def _count_served(self, request: Request, took_ms: float, *, is_stale: bool) -> None:
+    def _count_served(self, kind: str, took_ms: float, *, is_stale: bool) -> None:
         for counts in self._all_counts():
-            (counts.reads if request.kind == "get" else counts.writes).add(took_ms)
+            (counts.reads if kind == "get" else counts.writes).add(took_ms)
             if is_stale:
                 counts.stale += 1
 
-    def _count_unserved(self, request: Request, reason: Literal["failed", "late", "held_back"]) -> None:
+    def _count_unserved(self, kind: str, reason: Literal["failed", "late", "held_back"]) -> None:
         """`reason` is a field of RequestCounts."""
         for counts in self._all_counts():
-            (counts.reads if request.kind == "get" else counts.writes).unserved += 1
+            (counts.reads if kind == "get" else counts.writes).unserved += 1
             setattr(counts, reason, getattr(counts, reason) + 1)

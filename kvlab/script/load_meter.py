@@ -129,7 +129,7 @@ class LoadMeter:
     async def _sample(self) -> None:
         await self.collect()
         world, now_ms = self._world, self._world.at_ms()
-        if now_ms <= self._since_ms:
+        if now_ms <= self._since_ms and self.counts == RequestCounts():  # a load can end right after a sample
             return
         work, self._work = self._work, defaultdict(_NodeWork)
         servers = [_sample_of(node, work[node], now_ms - self._since_ms) for node in world.up()]

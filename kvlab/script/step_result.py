@@ -6,10 +6,10 @@ import msgspec
 
 from kvlab.check.history import Judgement, Operation, Verdict
 from kvlab.errors import Outcome
+from kvlab.facts.load import LoadFigures
 from kvlab.messages import NodeId, OpId
 from kvlab.script.commands import Check, Command, Delete, Get, Put
 from kvlab.script.conditions import Condition, OfLoad
-from kvlab.script.load_figures import LoadFigures
 from kvlab.text.script_words import listed
 from kvlab.world.control_messages import Result
 

@@ -31,10 +31,13 @@ class Latencies(msgspec.Struct, omit_defaults=True):
     def ended(self) -> int:
         return self.served + self.unserved
 
-    def add(self, took_ms: float) -> None:
-        """Count a served request."""
+    def add(self, took_ms: float, *, is_served: bool = True, digits: int = DIGITS) -> None:
+        """Count a request that has ended."""
+        if not is_served:
+            self.unserved += 1
+            return
         us = round(took_ms * 1000)
-        us = round(us, DIGITS - len(str(us)))
+        us = round(us, digits - len(str(us)))
         self.by_us[us] = self.by_us.get(us, 0) + 1
 
     def percentile_ms(self, share: float) -> float | None:

@@ -7,7 +7,6 @@ however fast the browser is. All their numbers come from facts/load.py and facts
 from __future__ import annotations
 
 import asyncio
-import math
 import tempfile
 from collections.abc import Sequence
 from functools import cache
@@ -23,7 +22,7 @@ from kvlab.design.examples import example
 from kvlab.design.loader import declared
 from kvlab.errors import KvlabError
 from kvlab.facts.bottleneck import FULL, describe_bottleneck, find_bottleneck
-from kvlab.facts.load import LoadSummary, last_samples, summarize
+from kvlab.facts.load import LoadFigures, last_samples, percent, summarize
 from kvlab.script.commands import At, Command, Load, SetLoad
 from kvlab.script.noderef import NodeName
 from kvlab.script.parse import parse_line
@@ -137,12 +136,40 @@ class LoadFrame(msgspec.Struct, frozen=True, kw_only=True):
     offered: float
     served: float
     unserved: float
+    waiting: int
+    """The requests that have piled up: not a rate."""
     served_share: float | None
-    """None if no request has ended yet. Then there are no latencies either."""
+    """None if no request has ended or piled up yet. Then there are no latencies either."""
+    served_percent: str
     p50_ms: float | None
     p99_ms: float | None
     servers: list[DrawnQueue]
     said: str
+
+    @classmethod
+    def of(
+        cls, figures: LoadFigures, *, seconds: float, is_over: bool, said: str, is_certain: bool = True
+    ) -> LoadFrame:
+        """Return the frame of these figures. Unless it `is_certain`, no server is marked as full."""
+        return cls(
+            seconds=seconds,
+            is_over=is_over,
+            offered=round(figures.offered_rate, 1),
+            served=round(figures.served_rate, 1),
+            unserved=round(figures.per_second(figures.unserved), 1),
+            waiting=figures.waiting,
+            served_share=figures.served_share,
+            served_percent=percent(figures.served_share or 0),
+            p50_ms=figures.p50_ms,
+            p99_ms=figures.p99_ms,
+            servers=[
+                DrawnQueue(
+                    server.node, round(server.busy, 4), server.queued, is_certain and server.busy >= FULL
+                )
+                for server in figures.servers
+            ],
+            said=said,
+        )
 
 
 class LoadTest:
@@ -185,45 +212,30 @@ class LoadTest:
         return _frame_of(summary, measured_ms, self._plan)
 
 
-def _frame_of(summary: LoadSummary, measured_ms: int, plan: LoadPlan) -> LoadFrame:
+def _frame_of(summary: LoadFigures, measured_ms: int, plan: LoadPlan) -> LoadFrame:
     is_certain = measured_ms >= SENTENCE_FROM_MS
     said = _sentence_of(summary) if is_certain else "The first customers arrive …"
     if plan.rush and measured_ms > plan.rush.until_ms:
         said = f"The rush is over. {said}"
     elif plan.rush and measured_ms > plan.rush.from_ms:
         said = f"The rush is here: {plan.rush.rate} requests a second."
-    return LoadFrame(
-        seconds=measured_ms / 1000,
-        is_over=measured_ms >= plan.test_ms,
-        offered=round(summary.offered_rate, 1),
-        served=round(summary.served_rate, 1),
-        unserved=round(summary.per_second(summary.latencies.unserved), 1),
-        served_share=summary.served_share,
-        p50_ms=summary.p50_ms,
-        p99_ms=summary.p99_ms,
-        servers=[
-            DrawnQueue(server.node, round(server.busy, 4), server.queued, is_certain and server.busy >= FULL)
-            for server in summary.servers
-        ],
-        said=said,
+    is_over = measured_ms >= plan.test_ms
+    return LoadFrame.of(
+        summary, seconds=measured_ms / 1000, is_over=is_over, said=said, is_certain=is_certain
     )
 
 
-def _sentence_of(summary: LoadSummary) -> str:
+def _sentence_of(summary: LoadFigures) -> str:
     """Name the bottleneck. Servers may also have room because they refuse, hang or forget, so say that."""
-    bottleneck, counts, ended = find_bottleneck(summary), summary.counts, summary.latencies.ended
+    bottleneck = find_bottleneck(summary)
     said = [describe_bottleneck(bottleneck)]
-    if counts.late and bottleneck.cause == "none":
-        said.append(f"{_percent(counts.late / ended)} of requests got no answer in time.")
-    if counts.failed:
-        said.append(f"{_percent(counts.failed / ended)} of requests got an error.")
+    if summary.late and bottleneck.cause == "none":
+        said.append(f"{percent(summary.late / summary.requests)} of requests got no answer in time.")
+    if summary.failed:
+        said.append(f"{percent(summary.failed / summary.requests)} of requests got an error.")
     if summary.stale_share:
-        said.append(f"{_percent(summary.stale_share)} of reads missed a write.")
+        said.append(f"{percent(summary.stale_share)} of reads missed a write.")
     return " ".join(said)
-
-
-def _percent(share: float) -> str:
-    return "Under 1%" if share < 0.01 else f"{math.floor(100 * share)}%"
 
 
 class LoadFigure:

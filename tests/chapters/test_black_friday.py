@@ -35,11 +35,6 @@ def last(*setting, **changes):
     return list(frames(*setting, **changes).values())[-1]
 
 
-def served(frame):
-    """Round as the figure does."""
-    return f"{math.floor(100 * frame.served_share)}%"
-
-
 def busy(frame):
     return f"{mean(server.busy for server in frame.servers):.0%}"
 
@@ -69,7 +64,7 @@ def test_run_confirms_the_estimate_of_servers():
     assert f"{work_s} / 70% = **{work_s / 0.7:.0f} servers**" in PAGE
     five, ten, fifteen, thirty = (last("enough_servers", count) for count in ("5", "10", "15", "30"))
     assert (five.served_share, fifteen.served_share) == (0, 1)
-    assert f"ten serve {served(ten)}" in PAGE
+    assert f"ten serve {ten.served_percent}" in PAGE
     busiest = max(server.busy for server in fifteen.servers)
     assert f"15 servers are {busy(fifteen)} busy on average. The busiest is at {busiest:.0%}" in PAGE
     assert f"Thirty servers are only {busy(thirty)} busy" in PAGE
@@ -98,7 +93,7 @@ def test_twice_the_load_has_goodput_only_with_shedding():
     assert 200 < last("twice_the_load", "200/s", rate=250).served < 250, "about 250 is the limit"
     plain, shedding = last("twice_the_load", "500/s"), last("twice_the_load", "500/s, shed")
     assert (plain.served, busy(plain)) == (0, "100%")
-    assert f"refuses some, and serves {served(shedding)}" in PAGE
+    assert f"refuses some, and serves {shedding.served_percent}" in PAGE
     assert last("twice_the_load", "500/s, shed", file=solution_with(NO_SHEDDING)).served == 0
 
 
@@ -113,6 +108,9 @@ def test_shop_is_back_six_seconds_after_the_rush_without_retries():
 def test_retries_keep_the_shop_down_for_half_a_minute():
     seen = frames("stays_down", "2", test_ms=32_000)
     assert seen[1].served_share == 1
+    rush = seen[2]  # no customer has given up yet
+    assert (rush.unserved, rush.waiting, rush.p50_ms) == (0, rush.offered - rush.served, None)
+    assert rush.served_share == rush.served / rush.offered < 0.3
     assert {frame.served for second, frame in seen.items() if second >= 3} == {0}
     assert sum(one.queued for one in seen[32].servers) > 0.9 * sum(one.queued for one in seen[10].servers)
 

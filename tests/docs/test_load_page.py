@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from kvlab.config import NODES_MAX, SIMULATED_NODES_MAX
-from kvlab.script.load_figures import LoadFigures
+from kvlab.facts.load import JSON_KEYS
 from kvlab.script.validate import validated
 from kvlab.world.service_queue import LARGE_BYTES, QUEUE_MAX
 from tests.script.simulated import run
@@ -37,7 +37,7 @@ def test_program_prints_what_the_page_shows(capsys):
 
 
 def test_page_has_each_figure_and_limit():
-    assert [name for name in LoadFigures.__struct_fields__ if f"`{name}`" not in PAGE] == []
+    assert [name for name in JSON_KEYS if f"`{name}`" not in PAGE] == []
     limits = (
         f"{LARGE_BYTES:,} bytes",
         f"holds {QUEUE_MAX:,}",

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import math
 import re
 import weakref
-from collections import Counter
 from collections.abc import Awaitable, Callable
 from itertools import pairwise
 from pathlib import Path
@@ -19,9 +19,10 @@ from hypothesis import strategies as st
 
 from kvlab.config import ClusterConfig
 from kvlab.errors import Outcome, UserError
+from kvlab.facts.load import LoadFigures
 from kvlab.messages import NodeId, OpId
 from kvlab.script.commands import Load
-from kvlab.script.load_generator import LoadGenerator, OutcomeCounts, Request
+from kvlab.script.load_generator import LoadGenerator, Request
 from kvlab.script.load_meter import LoadMeter
 from kvlab.script.parse import ScriptError, parse_line
 from kvlab.script.run import Report, config_of, run_scenario
@@ -30,7 +31,7 @@ from kvlab.script.step_result import Step
 from kvlab.script.validate import read_scenario, validated
 from kvlab.trace import events
 from kvlab.trace.events import AnyEvent
-from kvlab.trace.time_series import percentile
+from kvlab.trace.request_counts import Latencies
 from kvlab.world.control_messages import Result
 from kvlab.world.sim import SimWorld
 
@@ -197,14 +198,14 @@ def test_load_starts_its_operations_on_time_without_waiting_for_answers() -> Non
     """In stage 4 with a dead replica, a write takes 500 ms. The load still starts 100 per second."""
     report = run("cluster stage=4 nodes=3\nkill n3\nload 100/s for 1s reads=0%\n")
     load = report.steps[-1]
-    assert load.text.startswith("100 operations: 0 ok, 0 failed, 100 unknown")
+    assert (load.load.offered, load.load.failed) == (100, 100)
     assert load.took_ms < 2000
 
 
 def test_stopped_load_still_gets_its_answers() -> None:
     done = steps("cluster stage=4\nat 0ms load 100/s for 1m reads=0%\nat 505ms load stop\n")
     load = next(step for step in done if isinstance(step.command, Load))
-    assert load.text.startswith("51 operations: 51 ok")
+    assert (load.load.offered, load.load.served) == (51, 51)
     assert load.took_ms < 600
     assert steps("cluster stage=4\nload stop\n")[-1].text == "there was no load to stop"
 
@@ -212,8 +213,7 @@ def test_stopped_load_still_gets_its_answers() -> None:
 @pytest.mark.long
 def test_load_limits_the_operations_in_flight() -> None:
     report = run("cluster stage=4 nodes=3\nkill n3\nload 5000/s for 400ms reads=0%\n")
-    assert "512 operations" in report.steps[-1].text
-    assert "1488 held back" in report.steps[-1].text
+    assert (report.steps[-1].load.failed, report.steps[-1].load.held_back) == (512, 1488)
 
 
 @pytest.mark.long
@@ -222,7 +222,7 @@ def test_a_fill_waits_for_a_slow_cluster_and_leaves_no_key_out() -> None:
     done = steps(
         f"cluster stage=4 nodes=3\n{lines}expect cart:1 at n2 = milk\nexpect cart:600 at n2 = milk\n"
     )
-    assert done[1].text.startswith("600 operations: 600 ok")
+    assert (done[1].load.ended, done[1].load.failed, done[1].load.held_back) == (600, 0, 0)
 
 
 def test_a_write_after_a_fill_replaces_its_value() -> None:
@@ -251,33 +251,30 @@ def test_load_frees_the_memory_of_finished_operations() -> None:
 
     world = SimWorld(ClusterConfig(stage=1, nodes=1))
 
-    async def main() -> OutcomeCounts:
+    async def main() -> LoadFigures:
         async with world:
             generator = LoadGenerator(Load(500, 10_000), world, LoadMeter(world), perform, "load1")
-            await generator.run()
-            return generator.outcomes
+            return await generator.run()
 
-    summary = world.run(main())
-    assert str(summary).startswith("5000 operations: 5000 ok")
-    assert (summary.percentile(0.5), summary.max_ms) == (0.3, 0.26)
+    assert world.run(main()).served == 5000
     assert most < 50
 
 
 @pytest.mark.long
 @given(st.lists(st.floats(0, 2000), min_size=1), st.sampled_from([0.01, 0.5, 0.99, 1.0]))
-def test_percentiles_of_a_load_are_right_to_a_tenth_of_a_ms(times: list[float], share: float) -> None:
-    summary = OutcomeCounts()
+def test_percentiles_of_a_load_are_right_to_three_digits(times: list[float], share: float) -> None:
+    latencies = Latencies()
     for took_ms in times:
-        summary.add(Result(OpId("n1.0.1"), "get", b"k", NodeId("n1"), Outcome.OK, took_ms=took_ms))
-    assert summary.percentile(share) == pytest.approx(percentile(Counter(times), share), abs=0.0500001)
-    assert summary.max_ms == max(times)
+        latencies.add(took_ms)
+    true_ms = sorted(times)[math.ceil(share * len(times)) - 1]
+    assert latencies.percentile_ms(share) == pytest.approx(true_ms, rel=0.006, abs=0.0011)
 
 
 @pytest.mark.long
 def test_load_writes_different_values_and_the_same_ones_with_the_same_seed() -> None:
     text = "cluster stage=4 seed={}\nload 200/s for 500ms keys=5 zipf\ncheck linearizable\n"
     first, again, other = (run(text.format(seed), watched=[]) for seed in (1, 1, 2))
-    assert first.steps[0].text.startswith("100 operations: 100 ok")
+    assert first.steps[0].load.served == 100
     assert [step.took_ms for step in first.steps] == [step.took_ms for step in again.steps]
     assert [step.took_ms for step in first.steps] != [step.took_ms for step in other.steps]
 
@@ -388,9 +385,9 @@ def test_expected_error_name_is_compared_with_the_real_one() -> None:
 
 
 def test_percentile_is_the_nearest_rank() -> None:
-    values = Counter(range(1, 101))
-    assert [percentile(values, share) for share in (0.0, 0.5, 0.99, 1.0)] == [1, 50, 99, 100]
-    assert percentile(Counter(), 0.5) == 0
+    latencies = Latencies({1000 * ms: 1 for ms in range(1, 101)})
+    assert [latencies.percentile_ms(share) for share in (0.0, 0.5, 0.99, 1.0)] == [1, 50, 99, 100]
+    assert Latencies().percentile_ms(0.5) is None
 
 
 # -- timelines -----------------------------------------------------------------------------------

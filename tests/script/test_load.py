@@ -105,9 +105,9 @@ def test_change_without_a_load_says_so():
     assert run("cluster stage=1\nload set rate=5/s").steps[0].text == "there was no load to change"
 
 
-def test_load_without_the_model_has_its_released_text_and_also_figures():
+def test_load_without_the_model_has_the_same_text_and_figures():
     (step,) = run("cluster stage=1\nload 10/s for 1s").steps
-    assert step.text == "10 operations: 10 ok, 0 failed, 0 unknown; p50 0.0 ms, p99 0.0 ms, max 0.0 ms"
+    assert step.text == "10 offered, 10 served; p50 0.0 ms, p99 0.0 ms"
     assert (step.took_ms, step.load.served, step.load.busy) == (900, 10, {})
 
 
@@ -379,3 +379,12 @@ def test_cluster_returns_the_figures():
         assert cluster.last_load.offered == 10
         with pytest.raises(UserError, match="patience"):
             cluster.load(50, "1s", patiense="1s")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("change", ["add n6", "remove n2"])
+def test_ring_change_that_fails_under_load_names_the_load(change):
+    report = run(f"cluster stage=9 service-time=20ms timeout=100ms\nat 0s load 100/s for 2s\nat 1s {change}")
+    (step,) = (step for step in report.steps if step.error)
+    assert "lower the load" in step.text
+    assert "Restart" not in step.text

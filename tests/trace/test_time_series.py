@@ -11,7 +11,7 @@ def test_a_quarter_counts_its_operations_and_empty_quarters_are_dropped() -> Non
     series = Series()
     for at_ms, outcome in ((10, "ok"), (249, "failed"), (250, "ok"), (251, "unknown"), (2000, "ok")):
         series.add(at_ms, outcome, 1.0)
-    counted = [(q.number, q.ok, q.failed, q.unknown, q.ended) for q in series.quarters()]
+    counted = [(q.number, q.ok, q.failed, q.unknown, q.latencies.ended) for q in series.quarters()]
     assert counted == [(0, 1, 1, 0, 2), (1, 1, 0, 1, 2), (8, 1, 0, 0, 1)]
 
 
@@ -21,14 +21,14 @@ def test_percentiles_are_accurate_to_five_percent(scale: float) -> None:
     for i in range(1000, 0, -1):
         series.add(100.0, "ok", i * scale)
     (quarter,) = series.quarters()
-    assert quarter.p50_ms == pytest.approx(500 * scale, rel=0.05)
-    assert quarter.p99_ms == pytest.approx(990 * scale, rel=0.05)
+    assert quarter.latencies.percentile_ms(0.5) == pytest.approx(500 * scale, rel=0.05)
+    assert quarter.latencies.percentile_ms(0.99) == pytest.approx(990 * scale, rel=0.05)
 
 
 def test_an_operation_that_took_no_time_counts() -> None:
     series = Series()
     series.add(0.0, "ok", 0.0)
-    assert series.quarters()[0].p99_ms == pytest.approx(0.01, rel=0.05)
+    assert series.quarters()[0].latencies.percentile_ms(0.99) == 0
 
 
 def test_a_late_event_counts_in_the_current_quarter() -> None:

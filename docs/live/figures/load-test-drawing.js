@@ -46,7 +46,8 @@ function lanes(frame, width, clockMs) {
     { rate: frame.unserved, label: "late or failed", kind: "kv-unserved", isDown: false },
   ];
   const step = (width - 104) / 2;
-  return all.map((one, i) => lane(8 + i * step, one, clockMs)).join("");
+  const waiting = frame.waiting ? text(21 + 2 * step, 57, `${number(frame.waiting)} more wait`, "kv-small kv-bold") : "";
+  return all.map((one, i) => lane(8 + i * step, one, clockMs)).join("") + waiting;
 }
 
 /** Draw a square for each job that waits, row above row, as far as there is room. `y` is the lower edge. */
@@ -111,7 +112,7 @@ function result(frame, first, [servedX, latencyX], barWidth) {
   const ofTime = (ms) => Math.max(2, barWidth * Math.min(1, (ms ?? Infinity) / first.patience_ms));
   const kind = (ms) => (ms === null ? " kv-endless" : "");
   return (
-    text(servedX, 15, `${number(frame.served)}/s, ${Math.floor(100 * frame.served_share)}%`) +
+    text(servedX, 15, `${number(frame.served)}/s, ${frame.served_percent}`) +
     box(servedX, 19, ofRate(frame.offered), 7, "kv-outer") +
     box(servedX, 19, ofRate(frame.served), 7, "kv-inner kv-served") +
     text(latencyX, 15, `${milliseconds(frame.p50_ms)} and ${milliseconds(frame.p99_ms)}`) +
@@ -162,6 +163,7 @@ function described(frame) {
   const latency = (ms) => (ms === null ? "endless" : `${number(ms)} ms`);
   return (
     `${number(frame.offered)} requests a second are offered, and ${number(frame.served)} served. ` +
+    (frame.waiting ? `${number(frame.waiting)} more requests wait. ` : "") +
     `p50 is ${latency(frame.p50_ms)}, and p99 is ${latency(frame.p99_ms)}. ${escapeHtml(frame.said)}`
   );
 }

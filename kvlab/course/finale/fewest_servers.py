@@ -125,7 +125,7 @@ def _run_day(run: Run) -> Iterator[DayAttempt]:
             period = _period_at(world.at_ms() - began_ms)
             attempt = DayAttempt(servers=len(run.nodes), period=period.name, share_done=share)
             # The day may get more customers than expected, and then may lose more.
-            if summarize(samples).latencies.unserved > 1.2 * expected * (100 - DAY_SERVED_PERCENT) / 100:
+            if summarize(samples).unserved > 1.2 * expected * (100 - DAY_SERVED_PERCENT) / 100:
                 yield replace(attempt, is_over=True, losses=_losses(samples, began_ms))
                 return
             yield attempt
@@ -146,9 +146,9 @@ def _losses(samples: Sequence[LoadSampled], began_ms: float) -> str:
     """Describe the period in which most customers were lost."""
     by_period = groupby(samples, lambda sample: _period_at(sample.middle_ms - began_ms))
     summaries = {period.name: summarize([*its_samples]) for period, its_samples in by_period}
-    name, worst = max(summaries.items(), key=lambda item: item[1].latencies.unserved)
+    name, worst = max(summaries.items(), key=lambda item: item[1].unserved)
     lost = unserved_in_words(failed=worst.counts.failed, late=worst.counts.late)
-    customers, bottleneck = worst.latencies.ended, describe_bottleneck(find_bottleneck(worst))
+    customers, bottleneck = worst.ended, describe_bottleneck(find_bottleneck(worst))
     return f'The worst period was "{name}". Of {customers} customers, {lost}. {bottleneck}'
 
 

@@ -17,8 +17,8 @@ from kvlab.course.verdict import Measurement
 from kvlab.explain import violation as v
 from kvlab.explain.load_profile import profile_of
 from kvlab.explain.pipeline import unexplained
+from kvlab.facts.load import LoadFigures
 from kvlab.script.commands import At, Load
-from kvlab.script.load_figures import LoadFigures
 from kvlab.script.load_meter import collecting_samples
 from kvlab.script.noderef import NodeName
 from kvlab.trace.events import SAMPLE_MS, LoadSampled
@@ -103,7 +103,7 @@ class Phase:
         """Raise CheckFailed unless this share of the requests got an ok in time. `what` names them."""
         offered, served, failed = self.figures.offered, self.figures.served, self.figures.failed
         if 100 * served < percent * offered:
-            late = offered - served - failed
+            late = self.figures.late + self.figures.held_back
             raise self.wrong(
                 v.TooFewServed(what=what, served=served, failed=failed, late=late, goal_percent=percent)
             )

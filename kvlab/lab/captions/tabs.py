@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-
 from kvlab import stages
 from kvlab.copies import Key
 from kvlab.facts.operation_requests import decisive_request, end_of, requests_of, timed_out
@@ -16,7 +14,7 @@ from kvlab.lab.drawing.format_values import printable, short_ms
 from kvlab.trace import events as e
 from kvlab.trace.cluster_state import Model
 from kvlab.trace.operation import TracedOperation
-from kvlab.trace.time_series import Quarter, latency_ms
+from kvlab.trace.request_counts import Latencies
 
 REASONS = {
     "partition": "the network is cut",
@@ -98,7 +96,8 @@ def none_in_flight(heartbeats: int, *, simulated: bool) -> str:
     return f"{none}. Without delays, a message takes {'3 ms at most' if simulated else 'about 1 ms'}."
 
 
-def latencies(quarters: Sequence[Quarter]) -> str:
-    """Say how long the operations took that ended in these quarters of a second, or "" if none did."""
-    half, most = (latency_ms(quarters, share) for share in (0.5, 0.99))
-    return f"p50 {short_ms(half)}  p99 {short_ms(most)}" if most else ""
+def latencies(ended: Latencies) -> str:
+    """Say how long these operations took, or "" if there are none."""
+    times = ended.percentile_ms(0.5), ended.percentile_ms(0.99)
+    half, most = ("not served" if ms is None else short_ms(ms) for ms in times)
+    return f"p50 {half}  p99 {most}" if ended.ended else ""

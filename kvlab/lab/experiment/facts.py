@@ -10,7 +10,7 @@ import msgspec
 from msgspec.structs import replace
 
 from kvlab.facts.bottleneck import FULL
-from kvlab.facts.load import LoadSummary, ServerLoad, last_samples
+from kvlab.facts.load import LoadFigures, ServerLoad, last_samples
 from kvlab.lab.drawing.server_clicks import click_on
 from kvlab.lab.experiment import traffic
 from kvlab.lab.experiment.setting_words import change_between
@@ -60,7 +60,7 @@ class LoadFacts(msgspec.Struct, frozen=True, kw_only=True):
         return any(server.busy is not None for server in self.servers)
 
 
-def recent_summary(model: Model, now_ms: float) -> LoadSummary | None:
+def recent_summary(model: Model, now_ms: float) -> LoadFigures | None:
     """Return the last seconds of the load, with the servers that are still up. None if it isn't sampled."""
     if not model.load_samples or now_ms - model.load_samples[-1].at_ms > OUTDATED_MS:
         return None
@@ -74,7 +74,7 @@ def facts_of(model: Model, now_ms: float, *, takes_clicks: bool = False) -> Load
     summary = recent_summary(model, now_ms)
     loads = {server.node: server for server in summary.servers} if summary else {}
     busiest = busiest_of(loads.values())
-    if summary is not None and (summary.counts.offered or summary.latencies.ended):
+    if summary is not None and (summary.offered or summary.ended):
         now = traffic.traffic_of(summary)
     else:
         now = traffic.traffic_of_quarters(traffic.last_second(model, now_ms), 1000)

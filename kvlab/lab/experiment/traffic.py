@@ -14,10 +14,11 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from kvlab.facts.load import LoadSummary, summarize
+from kvlab.facts.load import LoadFigures, summarize
 from kvlab.trace.cluster_state import Model
 from kvlab.trace.events import SAMPLE_MS, LoadSampled
-from kvlab.trace.time_series import QUARTER_MS, Quarter, latency_ms
+from kvlab.trace.request_counts import merge_latencies
+from kvlab.trace.time_series import QUARTER_MS, Quarter
 
 COLUMN_MS = 500
 COLUMNS = 120
@@ -49,28 +50,20 @@ class _Samples:
         return isinstance(other, _Samples) and self._ids == other._ids
 
 
-def summary_of(samples: Sequence[LoadSampled], *, with_servers: bool = True) -> LoadSummary:
-    """Add up samples. Each frame asks for the same ones again, so the last results are kept.
-
-    In a large cluster, the servers take most of the time.
-    """
+def summary_of(samples: Sequence[LoadSampled], *, with_servers: bool = True) -> LoadFigures:
+    """Add up samples. Each frame asks for the same ones again, so the last results are kept."""
     return _summary_of(_Samples(samples), with_servers)
 
 
 @lru_cache(maxsize=8)
-def _summary_of(key: _Samples, with_servers: bool) -> LoadSummary:
-    return summarize(sample if with_servers else replace(sample, servers=()) for sample in key.samples)
+def _summary_of(key: _Samples, with_servers: bool) -> LoadFigures:
+    return summarize(key.samples, with_servers=with_servers)
 
 
-def traffic_of(summary: LoadSummary) -> Traffic:
+def traffic_of(summary: LoadFigures) -> Traffic:
     rates = summary.offered_rate, summary.retry_rate, summary.served_rate
-    return Traffic(
-        *rates,
-        summary.p50_ms,
-        summary.p99_ms,
-        summary.latencies.unserved,
-        is_idle=not summary.latencies.ended,
-    )
+    latencies = summary.latencies
+    return Traffic(*rates, summary.p50_ms, summary.p99_ms, latencies.unserved, is_idle=not latencies.ended)
 
 
 @lru_cache(maxsize=2 * COLUMNS)
@@ -81,12 +74,10 @@ def _column_of(key: _Samples) -> Traffic:
 
 
 def traffic_of_quarters(quarters: Sequence[Quarter], duration_ms: float) -> Traffic:
-    ended, ok = sum(one.ended for one in quarters), sum(one.ok for one in quarters)
-    if not ended:
+    if not quarters:
         return Traffic()
-    p50_ms, p99_ms = (latency_ms(quarters, share) if ok >= share * ended else None for share in (0.5, 0.99))
-    offered, served = ended * 1000 / duration_ms, ok * 1000 / duration_ms
-    return Traffic(offered, 0.0, served, p50_ms, p99_ms, ended - ok, is_idle=False)
+    latencies = merge_latencies(quarter.latencies for quarter in quarters)
+    return traffic_of(LoadFigures.of_operations(latencies, duration_ms))
 
 
 def has_requests(sample: LoadSampled) -> bool:

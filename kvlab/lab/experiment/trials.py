@@ -8,7 +8,6 @@ them to drain. If they don't, its figures say so.
 from __future__ import annotations
 
 import math
-from collections import defaultdict
 from itertools import pairwise
 from typing import NamedTuple, TypeAlias
 
@@ -117,10 +116,10 @@ def measure(model: Model, before: Setting, period: Period, until_ms: float = mat
         return None
     return Figures(
         served=summary.served_share,
-        reads=_percentiles(summary.counts.reads),
-        writes=_percentiles(summary.counts.writes),
+        reads=_percentiles(summary.with_waiting(summary.counts.reads)),
+        writes=_percentiles(summary.with_waiting(summary.counts.writes)),
         stale=summary.stale_share,
-        busiest=_highest_utilization(measured, summary.duration_ms),
+        busiest=max(summary.busy.values(), default=None),
         has_backlog=has_backlog,
     )
 
@@ -131,14 +130,6 @@ def _settle_ms(model: Model, setting: Setting) -> float:
         return SETTLE_MS_MIN
     patience_ms = demand.patience or CLIENT_TIMEOUTS * model.config.timeout_ms
     return max(SETTLE_MS_MIN, (1 + demand.retries) * patience_ms)
-
-
-def _highest_utilization(samples: list[LoadSampled], duration_ms: float) -> float | None:
-    busy_ms: defaultdict[str, float] = defaultdict(float)
-    for sample in samples:
-        for server in sample.servers:
-            busy_ms[server.node] += server.busy_ms
-    return max(busy_ms.values()) / duration_ms if busy_ms else None
 
 
 def _has_backlog(sample: LoadSampled) -> bool:

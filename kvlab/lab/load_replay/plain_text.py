@@ -12,7 +12,7 @@ from kvlab.text.wrapping import wrapped
 ROW = "{:>7} {:>8} {:>8} {:>7} {:>7}  {:<7} {:>4} {:>6}  {}"
 LEGEND = (
     "Offered, retries and served count requests a second. A served request may have arrived in an earlier "
-    "row. p99 is - unless 99% of the requests that ended were served."
+    "row. p99 is - unless 99% of the requests were served."
 )
 
 

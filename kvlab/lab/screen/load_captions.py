@@ -5,7 +5,7 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from kvlab.facts.bottleneck import describe_bottleneck, find_bottleneck
-from kvlab.facts.load import LoadSummary
+from kvlab.facts.load import LoadFigures, percent
 from kvlab.lab.drawing.format_values import counted
 from kvlab.lab.experiment.facts import recent_summary
 from kvlab.lab.experiment.settings import periods_of
@@ -46,12 +46,12 @@ def load_sentence(view: View) -> str:
     return f"{describe_bottleneck(found)} {more}".strip()
 
 
-def _has_long_queue(summary: LoadSummary) -> bool:
+def _has_long_queue(summary: LoadFigures) -> bool:
     """Return whether a server is far behind. Its utilization can hide that: it's a mean over two seconds."""
     return any(server.queued * server.service_ms > BACKLOG_MS for server in summary.servers)
 
 
-def _capacity(view: View, summary: LoadSummary) -> str:
+def _capacity(view: View, summary: LoadFigures) -> str:
     """Say what the only server could do at best, if it gets more. Retries leave no room for it."""
     service_ms = summary.servers[0].service_ms
     if len(view.nodes) > 1 or summary.counts.retried or summary.offered_rate * service_ms <= 1000:
@@ -59,7 +59,7 @@ def _capacity(view: View, summary: LoadSummary) -> str:
     return f"It can handle at most {1000 / service_ms:,.0f} requests a second."
 
 
-def _unserved(summary: LoadSummary) -> str:
+def _unserved(summary: LoadFigures) -> str:
     """Say why most of the unserved requests weren't served, unless they are few."""
     counts = summary.counts
     if summary.served_share is None or summary.served_share >= SERVED_WELL:
@@ -68,8 +68,9 @@ def _unserved(summary: LoadSummary) -> str:
         (counts.failed, "got an error"),
         (counts.late, "got no answer in time"),
         (counts.held_back, "were never sent: this machine is too slow"),
+        (summary.waiting, "are still waiting"),
     )
-    return f"Of the requests, {count / summary.latencies.ended:.0%} {how}."
+    return f"Of the requests, {percent(count / summary.requests)} {how}."
 
 
 def lasting_failure(view: View) -> str:

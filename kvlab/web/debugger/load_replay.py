@@ -13,13 +13,12 @@ from kvlab.course.design_exercise import DesignExercise
 from kvlab.course.engine.harness import CheckFailed, CheckRun
 from kvlab.course.engine.run_checks import cluster_of
 from kvlab.explain.text.violations import headline_for
-from kvlab.facts.bottleneck import FULL
-from kvlab.facts.load import LoadSummary, summarize
+from kvlab.facts.load import LoadFigures, summarize
 from kvlab.script.commands import StartCluster
 from kvlab.script.parse import parse
 from kvlab.script.run import run_scenario
 from kvlab.trace.events import SAMPLE_MS, AnyEvent, LoadSampled, NodeFault
-from kvlab.web.load_figure import DrawnQueue, LoadFrame
+from kvlab.web.load_figure import LoadFrame
 
 
 class LoadReplay(msgspec.Struct, frozen=True, kw_only=True):
@@ -64,24 +63,11 @@ def replay(exercise: DesignExercise, file: Path, text: str) -> LoadReplay:
 
 
 def _frame_of(sample: LoadSampled, began_ms: float, *, is_over: bool) -> LoadFrame:
-    summary = summarize([sample])
-    return LoadFrame(
-        seconds=round((sample.at_ms - began_ms) / 1000, 2),
-        is_over=is_over,
-        offered=round(summary.offered_rate, 1),
-        served=round(summary.served_rate, 1),
-        unserved=round(summary.per_second(summary.latencies.unserved), 1),
-        served_share=summary.served_share,
-        p50_ms=summary.p50_ms,
-        p99_ms=summary.p99_ms,
-        servers=[
-            DrawnQueue(one.node, round(one.busy, 4), one.queued, one.busy >= FULL) for one in summary.servers
-        ],
-        said=_sentence_of(summary),
-    )
+    summary, seconds = summarize([sample]), round((sample.at_ms - began_ms) / 1000, 2)
+    return LoadFrame.of(summary, seconds=seconds, is_over=is_over, said=_sentence_of(summary))
 
 
-def _sentence_of(summary: LoadSummary) -> str:
+def _sentence_of(summary: LoadFigures) -> str:
     """Only count. One sample is too short to name a bottleneck."""
     longest = max(summary.servers, key=lambda server: server.queued, default=None)
     said = "All queues are empty."

@@ -147,7 +147,20 @@ def is_retry_rate(run, rate):
 def is_unserved(run, percent, how):
     outcomes = run.outcomes(run.start_ms, run.end_ms)
     count = outcomes["late"] if how != "an error" else outcomes.total() - outcomes["late"] - outcomes["ok"]
-    return is_close(percent, count / outcomes.total())
+    return is_close(percent, count / (outcomes.total() + piled_up(run)))
+
+
+def piled_up(run):
+    """Return how many more requests have arrived than ended, unless that's only a few."""
+    arrived = sum(
+        run.start_ms < one.began_ms <= run.end_ms for one in run.attempts.values() if not one.is_retry
+    )
+    more = arrived - run.outcomes(run.start_ms, run.end_ms).total()
+    return more if more > max(5, arrived * 100 / (run.end_ms - run.start_ms)) else 0
+
+
+def is_piled_up(run, percent):
+    return is_close(percent, piled_up(run) / (run.outcomes(run.start_ms, run.end_ms).total() + piled_up(run)))
 
 
 def rush_ended_ms(run):
@@ -198,6 +211,7 @@ RULES = {
     r"It can handle at most (\d+) requests a second": lambda run, rate:
         abs(len(run.jobs) * 1000 / (run.end_ms - run.start_ms) - int(rate)) <= 0.06 * int(rate),
     r"Of the requests, (\d+)% got (an error|no answer in time)": is_unserved,
+    r"Of the requests, (\d+)% are still waiting": is_piled_up,
     r"The rush ended (\d+) s ago": lambda run, seconds:
         int(seconds) == (run.now_ms - rush_ended_ms(run)) // 1000,
     r"(?:but )?the queues stay: a metastable failure": is_metastable,

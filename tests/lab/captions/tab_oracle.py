@@ -223,9 +223,14 @@ def last_second(f):
     return found
 
 
+def percentile_ms(f, share):
+    times = sorted(ms if how == "ok" else math.inf for how, ms in last_second(f))
+    return times[math.ceil(len(times) * int(share) / 100) - 1]
+
+
 def is_percentile(f, share, time):
-    times = sorted(ms for _, ms in last_second(f))
-    true_ms = max(0.01, times[math.ceil(len(times) * int(share) / 100) - 1])
+    if (true_ms := percentile_ms(f, share)) == math.inf:
+        return False
     return abs(float(time) - true_ms) <= 0.05 * true_ms + (0.051 if "." in time else 0.51)
 
 
@@ -346,6 +351,7 @@ RULES = {
         lambda f, *counts: [*map(int, counts)]
             == [[how for how, _ in last_second(f)].count(how) for how in ("ok", "failed", "unknown")],
     r"p(50|99) ([\d.]+) ms": is_percentile,
+    r"p(50|99) not served": lambda f, share: percentile_ms(f, share) == math.inf,
     # What an event has to do with a line of code
     r"is sent from here": lambda f: is_a(f, e.Sent) and is_its_line(f),
     r"is stored here": lambda f: is_a(f, e.Stored) and is_its_line(f),

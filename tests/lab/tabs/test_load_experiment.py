@@ -8,6 +8,7 @@ import psutil
 import pytest
 from msgspec.structs import replace
 
+from kvlab.facts.load import percent
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.drivers.live import LiveDriver
@@ -16,7 +17,6 @@ from kvlab.lab.experiment.knobs import RATES, stepped_rate
 from kvlab.lab.experiment.setting_words import labels_of
 from kvlab.lab.experiment.settings import Demand, Setting, periods_of
 from kvlab.lab.tabs.load import draw_facts
-from kvlab.lab.tabs.load.titles import percent
 from kvlab.messages import NodeId
 from kvlab.trace.events import LoadSampled, NodeDied, NodeReady, ScriptLine, ServerSample, Used
 from kvlab.trace.request_counts import RequestCounts

@@ -13,6 +13,7 @@ from kvlab.lab.experiment.facts import LoadFacts, facts_of
 from kvlab.lab.experiment.traffic import last_second
 from kvlab.lab.tabs.load import charts, knob_row, server_bars, trial_table
 from kvlab.lab.tabs.view_model import View
+from kvlab.trace.request_counts import merge_latencies
 
 CHARTS_ROWS_MIN = 9
 CHARTS_WIDTH_MAX = 128
@@ -50,4 +51,6 @@ def _last_second(canvas: Canvas, view: View) -> None:
     for name, color in (("ok", GOOD), ("failed", BAD), ("unknown", BAD)):
         count = sum(getattr(quarter, name) for quarter in last)
         x = canvas.put(x, 0, f"{count} {name}  ", color if count else DIM, bold=count > 0)
-    canvas.put(x, 0, fit(latencies(last), canvas.width - x - 1))
+    canvas.put(
+        x, 0, fit(latencies(merge_latencies(quarter.latencies for quarter in last)), canvas.width - x - 1)
+    )

@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 import math
-from collections import Counter
 
+from kvlab.lab.captions.tabs import latencies
 from kvlab.lab.drawing.canvas import Canvas
-from kvlab.lab.drawing.format_values import short_ms
 from kvlab.lab.drawing.theme import ACCENT, BAD, DIM, GOOD
 from kvlab.lab.tabs.load.plots import spark
 from kvlab.lab.tabs.view_model import View
-from kvlab.trace.time_series import percentile
+from kvlab.trace.request_counts import Latencies
 
+DIGITS = 6
+"""The digits of a latency to keep. With few operations, a percentile is the time of one of them."""
 SPAN_MIN = 10.0
 """The longest column stands for at least this many times the shortest. So small differences look small."""
 
@@ -24,8 +25,10 @@ def latency(canvas: Canvas, view: View) -> None:
         canvas.put(x, 0, "no operation has ended yet", DIM)
         return
     times = [max(0.01, op.took_ms) for op in ended]
-    half, most = (short_ms(percentile(Counter(times), share)) for share in (0.5, 0.99))
-    x = canvas.put(x, 0, f"p50 {half}  p99 {most} ", DIM)
+    counted = Latencies()
+    for op in ended:
+        counted.add(op.took_ms, is_served=op.outcome == "ok", digits=DIGITS)
+    x = canvas.put(x, 0, f"{latencies(counted)} ", DIM)
     drawn = ended[-max(1, canvas.width - x - 1) :]
     low = min(times[-len(drawn) :])
     top = math.log(max(SPAN_MIN, max(times[-len(drawn) :]) / low))

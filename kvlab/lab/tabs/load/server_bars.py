@@ -6,6 +6,7 @@ import math
 from collections.abc import Sequence
 
 from kvlab.facts.bottleneck import FULL
+from kvlab.facts.load import percent
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import fit, printable, size_of
 from kvlab.lab.drawing.spans import Line, Span
@@ -13,7 +14,7 @@ from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DEAD, DIM, FAINT, G
 from kvlab.lab.experiment.facts import LoadFacts, ServerBar
 from kvlab.lab.picture.shapes import Box, frame
 from kvlab.lab.tabs.load.plots import scale, spark
-from kvlab.lab.tabs.load.titles import percent, title
+from kvlab.lab.tabs.load.titles import title
 
 LOW = 0.25
 """The utilization below which a cell of the grid is only a dot."""

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import math
-
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.spans import Line, Span, length
 from kvlab.lab.picture.shapes import write
@@ -19,10 +17,3 @@ def title(canvas: Canvas, y: int, *wordings: Line) -> None:
 def whole_ms(ms: float) -> str:
     """Format a latency without its unit: 1,200 or 12 or 3.6 or 0.04."""
     return f"{ms:,.{0 if ms >= 9.95 else 1 if ms >= 0.1 else 2}f}"
-
-
-def percent(share: float) -> str:
-    """Format a share. Only none is 0%, and only all is 100%."""
-    if 0 < share < 0.01:
-        return f"{math.ceil(share * 1000) / 10:g}%"
-    return f"{min(99, round(share * 100)) if share < 1 else 100}%"

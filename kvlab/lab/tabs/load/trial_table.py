@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from kvlab.facts.load import percent
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import fit
 from kvlab.lab.drawing.spans import Span
@@ -11,7 +12,7 @@ from kvlab.lab.drawing.theme import ACCENT, BAD, DIM, FAINT, GOOD, TEXT
 from kvlab.lab.experiment.setting_words import labels_of
 from kvlab.lab.experiment.trials import SERVED_WELL, Figures, Trial
 from kvlab.lab.picture.shapes import Box, frame
-from kvlab.lab.tabs.load.titles import percent, title, whole_ms
+from kvlab.lab.tabs.load.titles import title, whole_ms
 
 HEADS = {"served": 7, "read ms": 10, "write ms": 10, "stale": 6, "busiest": 8}
 """Each column of figures, and its width."""
