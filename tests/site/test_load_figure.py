@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 
-from playwright.sync_api import Locator, Page, expect
+from playwright.sync_api import Browser, Locator, Page, expect
 
 from tests.site.lessons import PATIENCE_MS, says
 from tests.web.plain_store import STORE
@@ -37,10 +37,38 @@ def test_keyboard_turns_up_the_load_until_the_server_drowns(quiet_page: Page) ->
     figure.get_by_role("slider").press("ArrowLeft")
     says(figure, "n1 is")
     figure.get_by_role("button", name="Stop").click()
+    says(figure, "You stopped the test. ")
     expect(picture.get_by_text("?")).to_have_count(6)  # three rows have no whole test
     figure.get_by_role("button", name="Start over").click()
     expect(picture.get_by_text("?")).to_have_count(8)
     expect(figure.get_by_role("slider")).to_have_value("0")
+
+
+def test_stop_at_the_start_says_so_and_keeps_the_row(quiet_page: Page, without_python: None) -> None:
+    figure = open_figure(quiet_page)
+    figure.get_by_role("button", name="Run").click()
+    says(figure, "Python loads")
+    figure.get_by_role("button", name="Stop").click()
+    says(figure, "You stopped the test before it began.")
+    for words in "46/s, 100%", "23% busy":
+        expect(figure.locator(".kv-picture")).to_contain_text(words)
+
+
+def test_blocked_download_says_so_keeps_the_row_and_can_be_repeated(browser: Browser, address: str) -> None:
+    with browser.new_context(base_url=address, service_workers="block") as context:
+        context.route("**/store.zip-*", lambda route: route.abort())
+        figure = open_figure(context.new_page())
+        picture, run = figure.locator(".kv-picture"), figure.get_by_role("button", name="Run")
+        run.click()
+        says(figure, "That didn't work")
+        expect(picture).to_contain_text("23% busy")
+        figure.get_by_role("slider").press("End")
+        says(figure, "That didn't work")
+        expect(figure.locator(".kv-load")).to_contain_text("Press Run to try again")
+        expect(picture).to_contain_text("46/s, 100%")
+        context.unroute("**/store.zip-*")
+        run.click()
+        says(figure, "customers who have left")
 
 
 def test_rows_with_and_without_the_switch_stay_side_by_side(quiet_page: Page) -> None:

@@ -40,7 +40,7 @@ class KvLoadTest extends Drawn {
     );
     this.slider.addEventListener("input", () => this.run());
     this.switch.addEventListener("change", () => this.run());
-    this.$(".kv-main").addEventListener("click", () => (this.test ? this.stop() : this.run()));
+    this.$(".kv-main").addEventListener("click", () => (this.test ? this.interrupt() : this.run()));
   }
 
   show(first) {
@@ -69,10 +69,14 @@ class KvLoadTest extends Drawn {
     return this.switch.checked ? this.results.on : this.results.off;
   }
 
+  /** `results` has only whole tests. The one that runs is drawn over its row. */
   picture(width) {
-    const { position, frame, results } = this;
+    const { position, frame } = this;
+    const isOn = this.switch.checked;
+    const results = { off: [...this.results.off], on: [...this.results.on] };
+    if (this.test && frame) results[isOn ? "on" : "off"][position] = frame;
     const clockMs = this.test ? performance.now() : 0;
-    return picture(this.first, { position, isOn: this.switch.checked, frame, results, clockMs }, width);
+    return picture(this.first, { position, isOn, frame, results, clockMs }, width);
   }
 
   update(slowdown = 1) {
@@ -95,20 +99,24 @@ class KvLoadTest extends Drawn {
     this.$(".kv-said").setAttribute("aria-busy", Boolean(test)); // a screen reader says only the last sentence
   }
 
-  /** End the test before its time. Only a whole test keeps its row. */
-  stop() {
+  /** End the test before its time, and say why. If it has no frame yet, show the last whole test again. */
+  stop(why) {
     this.setTest(null);
-    this.shownResults[this.position] = null;
-    this.draw();
+    this.frame ??= this.shownResults[this.position] ?? null;
+    this.update();
+    this.say(why);
+  }
+
+  /** The reader presses Stop. */
+  interrupt() {
+    const { frame } = this;
+    this.stop(frame ? `You stopped the test. ${frame.said}` : "You stopped the test before it began.");
   }
 
   /** Test the setting that the controls show. */
   async run() {
     const test = {};
     this.readOwnFile();
-    for (const results of Object.values(this.results)) {
-      for (const [row, frame] of results.entries()) results[row] = frame?.is_over ? frame : null;
-    }
     this.frame = null;
     this.setTest(test);
     this.update();
@@ -116,9 +124,7 @@ class KvLoadTest extends Drawn {
     try {
       await this.play(test);
     } catch (error) {
-      if (this.test !== test) return;
-      this.stop();
-      this.say(`That didn't work: ${error.message}`);
+      if (this.test === test) this.stop(`That didn't work: ${error.message}`);
     }
     if (this.test === test) this.setTest(null);
   }
@@ -139,7 +145,7 @@ class KvLoadTest extends Drawn {
       await sleep(dueMs - performance.now());
       if (this.test !== test) return;
       this.frame = frame;
-      this.shownResults[this.position] = frame;
+      if (frame.is_over) this.shownResults[this.position] = frame;
       this.update(frame.seconds >= 1 ? (dueMs - beganMs) / (1000 * frame.seconds) : 1);
       this.say(frame.said);
       if (frame.is_over) return;
@@ -210,8 +216,9 @@ class KvLoadTest extends Drawn {
   }
 
   progress(loading) {
-    if (this.engine === shared) return super.progress(loading);
     const { state, loaded, total, error } = loading;
+    // After a failure, the picture may be that of a setting without a recording.
+    if (this.engine === shared && state !== "failed") return super.progress(loading);
     const lines = {
       loading: `Loading a Python for your file: ${megabytes(loaded)} of ${total ? megabytes(total) : "?"} MB`,
       failed: `Python didn't load: ${error}. Press Run to try again.`,
