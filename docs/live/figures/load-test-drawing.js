@@ -46,7 +46,9 @@ function lanes(frame, width, clockMs) {
     { rate: frame.unserved, label: "late or failed", kind: "kv-unserved", isDown: false },
   ];
   const step = (width - 104) / 2;
-  const waiting = frame.waiting ? text(21 + 2 * step, 57, `${number(frame.waiting)} more wait`, "kv-small kv-bold") : "";
+  const waiting = frame.waiting
+    ? text(21 + 2 * step, 57, `${number(frame.waiting)} more wait`, "kv-small kv-bold")
+    : "";
   return all.map((one, i) => lane(8 + i * step, one, clockMs)).join("") + waiting;
 }
 
