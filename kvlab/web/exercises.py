@@ -151,6 +151,6 @@ class Exercises:
         }
         return {"lines": [(line, "") for line in lines], "curve": curve}
 
-    def unpack(self, number: Key, file: str) -> dict[str, Any]:
+    def unpack(self, file: str, number: Key = 1) -> dict[str, Any]:
         """Return the work in a file that the reader has chosen on the page of this exercise."""
         return saved_work.work_in(Path(file), number)

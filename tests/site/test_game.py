@@ -51,7 +51,7 @@ def open_level(page: Page, name: int | str) -> None:
 
 
 def stored(page: Page, name: str) -> str:
-    return page.evaluate("name => localStorage.getItem(`${name} /`)", name)
+    return page.evaluate("async (name) => (await import('/live/storage.js')).stored(name)", name)
 
 
 @pytest.mark.corpus
@@ -204,7 +204,7 @@ def test_a_tab_that_has_not_seen_a_win_does_not_erase_it(phone: Page) -> None:
         other.goto("glossary/")
         open_level(phone, 1)
         choose(phone, *way_to_win(1))
-        other.evaluate(STORE, {"kvlab-progress": "2 break break.scenario"})
+        other.evaluate(STORE, {"kvlab-progress /": "2 break break.scenario"})
         expect(phone.locator(".kv-tally")).to_have_text("You have won 2 of 10.")
 
 

@@ -116,14 +116,13 @@ def test_zip_of_a_workspace_has_your_work_and_no_starters(exercises: Exercises, 
     mine.piece(loader.chapter(3)).write_text("mine = 1\n")
     packed = shutil.make_archive(str(tmp_path / "work"), "zip", tmp_path, "kv")
     ring = {"number": 3, "file": "ring.py", "folder": "03_ring", "text": "mine = 1\n"}
-    assert exercises.unpack(1, packed) == {"progress": ["3 predict 4/5"], "chapters": [ring], "entries": {}}
+    assert exercises.unpack(packed) == {"progress": ["3 predict 4/5"], "chapters": [ring], "entries": {}}
 
     downloaded = tmp_path / "ring (1).py"
     downloaded.write_text("mine = 1\n")
     only_ring = {"progress": [], "chapters": [ring], "entries": {}}
-    assert exercises.unpack(1, str(downloaded)) == only_ring
+    assert exercises.unpack(str(downloaded)) == only_ring
     downloaded.write_text("mine = 1\n", encoding="utf-16")  # as from Windows PowerShell
-    assert exercises.unpack(1, str(downloaded)) == only_ring
-    assert exercises.unpack(3, str(downloaded.rename(tmp_path / "a.py"))) == only_ring | {
-        "hasOtherName": True
-    }
+    assert exercises.unpack(str(downloaded)) == only_ring
+    renamed = downloaded.rename(tmp_path / "thesis.py")
+    assert exercises.unpack(str(renamed), 3) == only_ring | {"hasOtherName": True}

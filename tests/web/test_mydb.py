@@ -154,7 +154,7 @@ def test_copy_that_a_reader_only_looked_at_in_a_terminal_is_not_loaded(tmp_path)
     mine = workspace.begin(tmp_path / "kv")
 
     def loaded():
-        return Exercises(tmp_path).unpack(1, shutil.make_archive(str(tmp_path / "work"), "zip", mine.folder))
+        return Exercises(tmp_path).unpack(shutil.make_archive(str(tmp_path / "work"), "zip", mine.folder))
 
     starting_file.begin(mine, mydb(1))
     mine.piece(mydb(1)).write_text(FORGETFUL)

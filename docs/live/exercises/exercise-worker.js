@@ -24,7 +24,7 @@ try {
     if (method === "figure") return python.pyimport("kvlab.web.json_api").ask(name, details.asked, details.details);
     if (!data) return exercises[method].callKwargs(chapter, { ...details, ...callbacks[method] });
     python.FS.writeFile(`/tmp/${name}`, data); // a file that the reader has chosen
-    return exercises[method](chapter, `/tmp/${name}`);
+    return exercises[method](`/tmp/${name}`, chapter);
   };
   self.onmessage = ({ data: { id, method, ...details } }) => {
     try {
