@@ -8,6 +8,7 @@ import warnings
 from collections import deque
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, redirect_stderr, redirect_stdout
+from dataclasses import dataclass
 from typing import Any, TextIO
 
 import msgspec
@@ -19,6 +20,21 @@ PRINT_WIDTH_MAX, PRINTS_MAX, CHARACTERS_MAX = 20_000, 1000, 2_000_000
 """What a report keeps: characters of a line, lines of a run, and characters of all its lines."""
 BURST_LINES, LAST_WRITES = 20_000, 5000
 """After so many lines of a node in one simulated moment, we keep only so many of its last writes."""
+
+
+@dataclass
+class Mute:
+    """A switch that drops what simulated nodes print."""
+
+    is_on: bool = False
+    writes: int = 0
+    """Of simulated nodes so far, without the muted ones."""
+    has_left_a_gap: bool = False
+    """It has been on since the last write."""
+
+
+MUTE = Mute()
+"""A check turns it on in the middle of an endless loop."""
 
 
 class Print(msgspec.Struct, frozen=True):
@@ -34,18 +50,20 @@ class Prints(msgspec.Struct, frozen=True):
 
     lines: tuple[Print, ...] = ()
     dropped: int = 0
+    uncounted: bool = False
+    """More lines came before them than `dropped` says."""
 
     def __add__(self, later: Prints) -> Prints:
-        log = PrintLog(self.dropped + later.dropped)
+        log = PrintLog(self.dropped + later.dropped, self.uncounted or later.uncounted)
         for line in (*self.lines, *later.lines):
             log.add(line)
         return log.prints()
 
 
 class PrintLog:
-    def __init__(self, dropped: int = 0) -> None:
+    def __init__(self, dropped: int = 0, uncounted: bool = False) -> None:
         self._lines: deque[Print] = deque()
-        self._dropped, self._characters = dropped, 0
+        self._dropped, self._uncounted, self._characters = dropped, uncounted, 0
 
     def add(self, line: Print) -> None:
         self._lines.append(line)
@@ -54,14 +72,15 @@ class PrintLog:
             self._characters -= len(self._lines.popleft().text)
             self._dropped += 1
 
-    def skip(self, count: int) -> None:
-        """Count lines that we never get. Those before them go too, so the log has no gap."""
-        self._dropped += len(self._lines) + count
+    def skip(self, count: int | None) -> None:
+        """Count lines that we never get, if their number is known. Earlier ones go too, so there's no gap."""
+        self._dropped += len(self._lines) + (count or 0)
+        self._uncounted |= count is None
         self._lines.clear()
         self._characters = 0
 
     def prints(self) -> Prints:
-        return Prints(tuple(self._lines), self._dropped)
+        return Prints(tuple(self._lines), self._dropped, self._uncounted)
 
 
 class Lines(io.TextIOBase):
@@ -121,11 +140,11 @@ class NodeLines(Lines):
         moment: Callable[[], object],
         here: Callable[[], Print],
         take: Callable[[Print], None],
-        skip: Callable[[str, int], None],
+        skip: Callable[[str, int | None], None],
     ) -> None:
         """`moment` changes with the time and the node. `here` is slower, because it also finds the line.
 
-        `skip` gets a node, and how many of its lines are left out.
+        `skip` gets a node, and how many of its lines are left out. None: the number is unknown.
         """
         super().__init__(lambda text: take(replace(self._origin, text=text)), width=PRINT_WIDTH_MAX)
         self._moment, self._here, self._skip = moment, here, skip
@@ -135,6 +154,10 @@ class NodeLines(Lines):
         self._last_writes: deque[str] = deque(maxlen=LAST_WRITES)
 
     def write(self, text: str) -> int:
+        MUTE.writes += 1
+        if MUTE.has_left_a_gap:
+            self._note_the_gap()
+            self.write("...")  # this line may lack its start
         if (moment := self._moment()) != self._last_moment:
             self.end_line()
             self._last_moment, self._lines_in_moment = moment, 0
@@ -147,7 +170,15 @@ class NodeLines(Lines):
         self._lines_in_moment += text.count("\n")
         return super().write(text)
 
+    def _note_the_gap(self) -> None:
+        """Say that lines are missing here."""
+        MUTE.is_on = MUTE.has_left_a_gap = False
+        self.end_line()
+        self._skip(self._origin.node, None)
+
     def end_line(self) -> None:
+        if MUTE.has_left_a_gap:
+            self._note_the_gap()
         if self._last_writes:
             self._end_burst()
         super().end_line()
@@ -198,6 +229,8 @@ class Split:
         return getattr(self._stream, name)
 
     def write(self, text: str) -> int:
+        if MUTE.is_on:
+            return len(text)
         return (self._lines if self._prints() else self._stream).write(text)
 
 

@@ -23,6 +23,7 @@ from kvlab.course.digests import digest
 from kvlab.course.engine.check_parts import Part, result_of_check
 from kvlab.course.engine.failure_report import cluster_line, merge_waits, refresh_line_numbers, report_failure
 from kvlab.course.engine.harness import CheckFailed, CheckRun, is_out_of_memory
+from kvlab.course.engine.loop_muter import LoopMuter
 from kvlab.course.engine.requirements import CheckSpec
 from kvlab.course.engine.step_budget import METER, RanAway, run_counted
 from kvlab.course.engine.suite import CheckSuite
@@ -111,12 +112,9 @@ class PartRunner:
     def run(self, part: Part) -> Check:
         """Run one part of a check, and return its result. `explained` can then shrink and trace a failure."""
         began = time.perf_counter()
-        check_run = self._check_run = self._new_check_run()
-        if METER.growth.work_bytes:
-            _free_the_last_cluster()
-        METER.begin(str(self._piece.absolute()), self._suite.steps)
-        METER.reset_profile()
-        failure = self._catch_failure(part, check_run)
+        check_run, failure = self._attempt(part, LoopMuter())
+        if METER.muter.was_wrong(was_endless=METER.error is not None):
+            check_run, failure = self._attempt(part, LoopMuter(is_enabled=False))
         result = Check(
             part.check,
             part.rule,
@@ -157,6 +155,16 @@ class PartRunner:
     def _new_check_run(self) -> CheckRun:
         """Return fresh state for running one part of a check on this file."""
         return CheckRun(self._suite, self._config, self._seed, self._earlier)
+
+    def _attempt(self, part: Part, muter: LoopMuter) -> tuple[CheckRun, CheckFailed | None]:
+        """Run a part with a new step budget. Return its state, and its failure or None."""
+        check_run = self._check_run = self._new_check_run()
+        if METER.growth.work_bytes:
+            _free_the_last_cluster()
+        METER.begin(str(self._piece.absolute()), self._suite.steps)
+        METER.reset_profile()
+        METER.muter = muter
+        return check_run, self._catch_failure(part, check_run)
 
     def _catch_failure(self, part: Part, check_run: CheckRun) -> CheckFailed | None:
         """Run a part of a check, and return its failure, or None if it passes.

@@ -21,12 +21,14 @@ from typing import NoReturn
 
 from kvlab.course.engine.data_growth import Growth, GrowthMeter
 from kvlab.course.engine.growth_sites import MEASURE, SCAN, add_growth_sites
+from kvlab.course.engine.loop_muter import MUTING_NAMES, LoopMuter, skip_muted_output
 from kvlab.course.engine.requirements import STRETCHES, WAIT_STEPS
 from kvlab.course.verdict import Hotspot
 from kvlab.design.disk.serialize import MODULE
 from kvlab.design.stdlib_shims import builtins_for, parsed
 from kvlab.design.tasks import Tasks, line_in
 from kvlab.usercode.load_file import PieceFailed, execute
+from kvlab.world.print_capture import MUTE
 
 _TICKS, _STEP, _LOOP = "__kvlab_ticks__", "__kvlab_step__", "__kvlab_loop__"
 _WAIT, _CALLS = "__kvlab_wait__", "__kvlab_calls__"
@@ -62,6 +64,7 @@ class Meter:
         self._pulse: Callable[[], object] = lambda: None
         self.growth = self.new_growth_meter()
         """That of the cluster in which a node has started last."""
+        self.muter = LoopMuter()
         self.begin("", 0)
 
     def begin(self, file: str, steps: int) -> None:
@@ -71,6 +74,7 @@ class Meter:
         self._batch_size = max(1, min(BATCH_MAX, self._stretch // 100))
         self._batch.clear()
         self._ends_at = steps - self._stretch
+        self.muter.unmute()
         self.error: PieceFailed | None = None
         """Names the line at which the steps ran out or the data ran away. The design may have caught it."""
 
@@ -124,6 +128,7 @@ class Meter:
             error = PieceFailed(self._file, line_in(self._file), said)
             self.error = self.error or error
             raise error
+        self.muter.look(self._waits, self._stretch, self.left - self._ends_at)
         self._pulse()
         self._batch[:] = [True] * self._batch_size
         raise StopIteration
@@ -155,6 +160,7 @@ class Meter:
         """
         self.left -= WAIT_STEPS
         self._waits += 1
+        MUTE.is_on = False
         if self._waits % PULSE_WAITS == 0:
             self._pulse()
         if self.left < 0:
@@ -205,6 +211,7 @@ def run_counted(path: Path, tasks: Tasks | None = None, growth: GrowthMeter | No
         _CALLS: METER.calls,
         MEASURE: growth.measure,
         SCAN: growth.scan,
+        **MUTING_NAMES,
     }
     return execute(path, MODULE, builtins_for(tasks) | counters, _compile_with_counters)
 
@@ -216,6 +223,7 @@ def _compile_with_counters(text: str, path: str) -> CodeType:
     The code also measures each value that it makes larger.
     """
     tree = parsed(text, path)
+    skip_muted_output(tree)
     add_growth_sites(tree)
     for node in list(ast.walk(tree)):
         match node:

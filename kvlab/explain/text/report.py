@@ -99,9 +99,10 @@ def print_rows(prints: Prints, columns: int, most: int | None, to_see_all: str) 
         return []
     count = len(prints.lines) + prints.dropped
     title = "Your code printed:"
-    if len(shown) < count:
+    if len(shown) < count or prints.uncounted:
         more = f" {to_see_all}" if len(shown) < len(prints.lines) and to_see_all else ""
-        title = f"Your code printed {count:,} lines. These are the last {len(shown):,}.{more}"
+        number = f"{'more than ' if prints.uncounted else ''}{count:,}"
+        title = f"Your code printed {number} lines. These are the last {len(shown):,}.{more}"
     rows = [Row(line, Role.CALL) for line in wrapped_to(title, columns, None)]
     for one in shown:
         place = f"{one.node}, line {one.line}" if one.line else one.node

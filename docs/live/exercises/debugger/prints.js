@@ -2,9 +2,9 @@
 import { element } from "../../game/elements.js";
 
 /** Return a box with all lines, or "" if there are none. */
-export function drawPrints({ lines = [], dropped = 0 } = {}) {
+export function drawPrints({ lines = [], dropped = 0, uncounted = false } = {}) {
   if (!lines.length) return "";
-  const count = (lines.length + dropped).toLocaleString("en");
+  const count = (uncounted ? "more than " : "") + (lines.length + dropped).toLocaleString("en");
   const title = dropped ? `Your code printed ${count} lines. These are the last ones` : "Your code printed";
   const rows = lines.map(({ at_ms, node, line, text }) => {
     const place = `${Math.round(at_ms).toLocaleString("en")} ms, ${node}${line ? `, line ${line}` : ""}: `;
