@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
 import kvlab
 from kvlab.course.catalog import our_projects
@@ -107,3 +108,15 @@ def test_each_lazy_node_and_each_example_fails_at_its_check(project: str, node: 
 )
 def test_whole_ladder_gives_a_lazy_node_less_than_half(project: str, node: str, seed: int) -> None:
     assert 2 * grade(project, OTHERS[node], seed).score < find(project).points
+
+
+def test_seed_takes_no_point_for_a_time_that_is_within_its_limit_at_home():
+    """With this seed, heartbeats delay four of the seven payments at one server."""
+    (check,) = run_checks(find("gift-card"), design("raft"), 562_918_047_733, only=["pays_in_one_round"])
+    assert check.passed
+
+
+def test_time_that_is_over_its_limit_at_home_too_fails():
+    strict = replace(find("gift-card"), worst_ms=60)
+    (check,) = run_checks(strict, design("raft"), 4711, only=["pays_in_one_round"], shrinks=False)
+    assert check.outcome is CheckOutcome.FAILED

@@ -4,12 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 
+from msgspec.structs import replace
+
 from kvlab.course.engine.fuzz_checks import random_runs
-from kvlab.course.engine.harness import CheckRun
+from kvlab.course.engine.harness import CheckFailed, CheckRun
+from kvlab.course.engine.step_budget import METER
 from kvlab.course.projects import budget_checks, hard_workloads, interrupted_writes, scripted_checks
 from kvlab.course.projects.attacks.schema import AttackSpec
 from kvlab.course.projects.attacks.search_space import run_attack
 from kvlab.course.projects.project_file import CheckKind, ProjectCheck
+from kvlab.explain.violation import OverBudget
 
 TRIALS: dict[CheckKind, Callable[[CheckRun, ProjectCheck], None]] = {
     CheckKind.ANSWERS: scripted_checks.answers,
@@ -44,6 +48,8 @@ TRIALS: dict[CheckKind, Callable[[CheckRun, ProjectCheck], None]] = {
     CheckKind.TIME: budget_checks.time,
 }
 """What each trial does. Only `RANDOM` is missing: it plays many runs, and not one."""
+SAMPLED = (CheckKind.IDLE, CheckKind.MESSAGES, CheckKind.TIME)
+"""The trials that compare a small sample with a limit."""
 
 
 def run_trials(
@@ -55,10 +61,32 @@ def run_trials(
     """
     for trial in (check.trial, *check.also):
         if trial is not CheckKind.RANDOM:
-            TRIALS[trial](check_run, check)
-            check_run.require_availability()
+            _run_trial(trial, check_run, check)
     for attack in attacks:
         if attack.check == check.name:
             run_attack(check_run, attack, starter_text)
     if check.trial is CheckKind.RANDOM:  # last, because a script's failure is the same with each seed
         random_runs(check_run, check)
+
+
+def _run_trial(trial: CheckKind, check_run: CheckRun, check: ProjectCheck) -> None:
+    """Run a scripted trial. If its sample is over a limit, let that of seed 1 decide. Raises CheckFailed.
+
+    A median of a few requests varies with the seed. A student at home can't see that, so it costs no point.
+    """
+    try:
+        TRIALS[trial](check_run, check)
+    except CheckFailed as failure:
+        is_sample = trial in SAMPLED and isinstance(failure.violation, OverBudget)
+        if not is_sample or check_run.config.seed == 1 or not _passes_at_home(trial, check_run, check):
+            raise
+    check_run.require_availability()
+
+
+def _passes_at_home(trial: CheckKind, check_run: CheckRun, check: ProjectCheck) -> bool:
+    METER.renew()
+    try:
+        TRIALS[trial](CheckRun(check_run.requirements, replace(check_run.config, seed=1)), check)
+    except CheckFailed:
+        return False
+    return True
