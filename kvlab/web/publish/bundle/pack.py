@@ -73,6 +73,7 @@ LEFT_OUT = (
     "lab/readme_animation.py",
     *("system/cores.py", "system/piped_terminal.py", "system/socket_owner.py", "system/watchdog.py"),
     *("system/socket_process.py", "system/win32.py", "system/windows.py"),
+    "text/backups.py",
     "web/publish/",
     "world/process/",
 )
