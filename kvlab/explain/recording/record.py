@@ -269,6 +269,8 @@ class Record:
 
     def trace(self, frame: FrameType, *_event: object) -> Any:
         """For `sys.settrace`. Python calls it when a function begins, or goes on after an await."""
+        if frame.f_globals.get("__file__") != self.file:  # each look at `f_code` calls the audit hook
+            return None
         if frame.f_code.co_filename != self.file or self._is_looking or self.gave_up:
             return None
         if not self._running:  # as in the condition of an `until`

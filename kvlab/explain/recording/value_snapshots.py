@@ -273,11 +273,12 @@ class _Copier:
         if type(original) in PLAIN or original is MISSING or original is UNSEEN:
             return original
         self.can_change |= type(original) not in _IMMUTABLE
-        if self.parts > self._parts_max or len(self._inside) > DEPTH_MAX or id(original) in self._inside:
+        address = id(original)  # each call of `id` calls the audit hook
+        if self.parts > self._parts_max or len(self._inside) > DEPTH_MAX or address in self._inside:
             return self._inexact(UNSEEN)
-        self._inside.add(id(original))
+        self._inside.add(address)
         value = self._copy_by_kind(original)
-        self._inside.remove(id(original))
+        self._inside.remove(address)
         return value
 
     def _inexact(self, value: Any) -> Any:
