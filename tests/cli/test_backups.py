@@ -9,7 +9,7 @@ from click.testing import CliRunner
 from kvlab.cli import check, main, predict_break_measure
 from kvlab.course.measuring import Table
 from kvlab.course.pieces import loader
-from kvlab.text.backups import back_up
+from kvlab.text.backups import back_up, backup_note
 from tests.helpers.fake_grading import checked
 
 
@@ -75,3 +75,8 @@ def test_answers_replace_no_questions_of_a_teacher():
     Path(folder, "predict.scenario").write_text("my questions")
     kvlab("predict 1 --answers 1,1,1,1,1", code=1)
     assert texts(f"{folder}/predict.*.scenario") == {"predict.1.scenario": "my questions"}
+
+
+def test_note_names_each_backup_and_is_empty_without_one():
+    notes = [backup_note([Path(name) for name in names]) for names in ("", "a", "ab")]
+    assert notes == ["", "The earlier file is now a.", "The earlier files are now a and b."]
