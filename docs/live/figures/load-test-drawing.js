@@ -46,8 +46,9 @@ function lanes(frame, width, clockMs) {
     { rate: frame.unserved, label: "late or failed", kind: "kv-unserved", isDown: false },
   ];
   const step = (width - 104) / 2;
+  const more = `${number(frame.waiting)} more wait`;
   const waiting = frame.waiting
-    ? text(21 + 2 * step, 57, `${number(frame.waiting)} more wait`, "kv-small kv-bold")
+    ? `<g text-anchor="end">${text(width - 4, 61, more, "kv-small kv-bold")}</g>`
     : "";
   return all.map((one, i) => lane(8 + i * step, one, clockMs)).join("") + waiting;
 }
@@ -110,7 +111,8 @@ function servers(all, width) {
 
 /** Draw what a setting's test has measured: served inside offered, and p50 inside p99. */
 function result(frame, first, [servedX, latencyX], barWidth) {
-  const ofRate = (rate) => barWidth * Math.min(1, rate / first.rate_max);
+  const rateMax = Math.max(first.rate_max, frame.offered, frame.served); // a rush is above every setting
+  const ofRate = (rate) => (barWidth * rate) / rateMax;
   const ofTime = (ms) => Math.max(2, barWidth * Math.min(1, (ms ?? Infinity) / first.patience_ms));
   const kind = (ms) => (ms === null ? " kv-endless" : "");
   return (

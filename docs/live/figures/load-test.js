@@ -36,7 +36,7 @@ class KvLoadTest extends Drawn {
       `<p class="kv-clock-line"></p>
       <p class="kv-model">This is <a href="${MODEL_PAGE}">a model</a>: a server needs ${this.first.service_ms} ms for
       each request or small message. The squares are its queue. Customers leave after ${this.first.patience_ms} ms. If
-      they leave or get an error, their latency counts as ∞.</p>`,
+      they leave, get an error or pile up, their latency counts as ∞.</p>`,
     );
     this.slider.addEventListener("input", () => this.run());
     this.switch.addEventListener("change", () => this.run());
