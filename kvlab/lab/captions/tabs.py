@@ -97,7 +97,7 @@ def none_in_flight(heartbeats: int, *, simulated: bool) -> str:
 
 
 def latencies(ended: Latencies) -> str:
-    """Say how long these operations took, or "" if there are none."""
+    """Say how long these operations took, or "" if there are none. ✗ is one that wasn't served."""
     times = ended.percentile_ms(0.5), ended.percentile_ms(0.99)
-    half, most = ("not served" if ms is None else short_ms(ms) for ms in times)
+    half, most = ("✗" if ms is None else short_ms(ms) for ms in times)
     return f"p50 {half}  p99 {most}" if ended.ended else ""

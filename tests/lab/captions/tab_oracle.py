@@ -351,7 +351,7 @@ RULES = {
         lambda f, *counts: [*map(int, counts)]
             == [[how for how, _ in last_second(f)].count(how) for how in ("ok", "failed", "unknown")],
     r"p(50|99) ([\d.]+) ms": is_percentile,
-    r"p(50|99) not served": lambda f, share: percentile_ms(f, share) == math.inf,
+    r"p(50|99) ✗": lambda f, share: percentile_ms(f, share) == math.inf,
     # What an event has to do with a line of code
     r"is sent from here": lambda f: is_a(f, e.Sent) and is_its_line(f),
     r"is stored here": lambda f: is_a(f, e.Stored) and is_its_line(f),

@@ -219,7 +219,7 @@ def test_failures_in_the_last_second_are_marked_without_color() -> None:
     seen = view(births(), loaded()[:300], tab="load", now_ms=4000.0)
     plain = drawn(seen, theme=Theme(color=False))
     assert "75 ok  0 failed  25 unknown" in plain
-    assert re.search(r"p50 3\.[567] ms  p99 not served", plain)
+    assert re.search(r"p50 3\.[567] ms  p99 ✗", plain)
     assert "✗ not served" in plain
     assert re.search(r" ✗✗│", plain)
     assert re.search(r" XX\|", drawn(seen, theme=Theme(ascii=True)))

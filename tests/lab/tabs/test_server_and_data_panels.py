@@ -92,9 +92,7 @@ def took(*times_ms: float, outcome: str = "ok") -> list[TracedOperation]:
 
 def test_a_slow_operation_has_a_higher_bar_and_a_failed_one_a_sign() -> None:
     ended = [*took(1, 1, 40), *took(1500, outcome="unknown")]
-    assert panel(latency, (60, 1), view(births(), operations=ended)) == [
-        " LATENCY p50 1.0 ms  p99 not served ▁▁▅✗"
-    ]
+    assert panel(latency, (60, 1), view(births(), operations=ended)) == [" LATENCY p50 1.0 ms  p99 ✗ ▁▁▅✗"]
     assert panel(latency, (40, 1), view(births())) == [" LATENCY no operation has ended yet"]
 
 
