@@ -83,6 +83,7 @@ def test_the_search_finds_a_wrong_node(name) -> None:
     assert first_failure(design_file(DESIGNS / "wrong" / name), range(1, 30)).violated == "linearizable"
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("name", ["raft_figure_8", "raft_vote_not_saved"])
 def test_the_search_finds_a_mistake_in_a_raft_that_it_does_not_know(name) -> None:
     bad = first_failure(PLANTED[name], range(1, 100))

@@ -296,6 +296,7 @@ RULES = {
 }
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("case", RULES)
 def test_the_report_names_only_a_rule_that_the_run_breaks(case, tmp_path):
     chapter, name, edits, rule = RULES[case]

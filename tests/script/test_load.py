@@ -165,6 +165,7 @@ def test_request_that_is_held_back_counts_as_offered_and_not_served(monkeypatch)
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize("stage", [9, DESIGNS / "chapter_9.py"])
 @pytest.mark.parametrize(("retries", "recovers"), [(0, True), (2, False)])
 def test_retries_keep_dynamo_down_after_a_rush(stage, retries, recovers):

@@ -192,6 +192,7 @@ def test_sentence_says_if_a_file_is_fast_but_wrong(old, new, words):
     assert frames("more_customers", text=STORE.replace(old, new))[-1]["said"].endswith(words)
 
 
+@pytest.mark.corpus
 @pytest.mark.usefixtures("own_folder")
 @pytest.mark.parametrize(
     ("old", "new", "words"),

@@ -113,6 +113,7 @@ def test_three_questions_change_new_lines_and_their_runs_give_the_answers():
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize("seed", "12")
 def test_one_of_three_changes_is_harmless_and_its_reason_says_why(seed):
     (harmless,) = [one for one in about(6, seed=seed).questions if not one.goes_wrong]
@@ -299,6 +300,7 @@ class Dynamo"""
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize("seed", "123")
 def test_shortest_story_that_shows_the_damage_is_asked(seed, monkeypatch):
     only_these(monkeypatch, solution_text(7), ("self.beats[self.me] += 1", "pass"))
