@@ -284,4 +284,5 @@ def test_one_cause_is_one_question_and_gives_no_file_to_import(cause, system, gr
     listed = class_list(system, everyone[:1] if cause == "another list" else everyone)
     done = grade(files, listed, "--chapter", "1" if cause == "another chapter" else "3", "--out", str(OUT))
     assert (done.exit_code, len(asked())) == (1, 1)
-    assert {path.stem for path in OUT.glob("*.*")} == {"answers", "class", "corrections", "files", "table"}
+    written = {path.stem for path in OUT.glob("*.*")}
+    assert written == {".gitignore", "answers", "class", "corrections", "files", "seed", "table"}
