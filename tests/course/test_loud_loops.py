@@ -24,6 +24,10 @@ class Countdown(list):
     def info(self):
         self.pop()
 
+    def __str__(self):
+        self.append(0)
+        return str(len(self))
+
 
 class Loud(kvlab.Node):
     async def put(self, key, value):
@@ -94,6 +98,11 @@ def test_loop_that_ends_passes_with_all_its_lines_counted(tmp_path, condition, l
 def test_loop_that_an_error_in_its_print_ends_passes(tmp_path):
     line = "try: print(left[turn])\n            except IndexError: break"
     assert first_result(tmp_path, "True", line).printed.lines[-1].text == "1"
+
+
+def test_muted_print_does_not_even_write_its_values(tmp_path):
+    printed = first_result(tmp_path, "True", "print(left)").failure.counterexample.printed
+    assert int(printed.lines[-1].text) - 3000 < 3 * LOUD_WRITES
 
 
 def test_last_lines_before_a_silent_end_are_shown(tmp_path):
