@@ -24,7 +24,7 @@ type Rule = Callable[[str, tuple[Any, ...]], None]
 """Gets an audit event with its arguments, and raises an error if it's forbidden."""
 
 PROCESSES = "your piece can't start or end processes"
-FILES = "your piece can't write files. Keep everything in memory"
+FILES = "your code can't write files, or delete them. To debug, use print"
 NETWORK = "your piece can't open connections. Reach other nodes through the objects that you were given"
 REFUSED = {
     **dict.fromkeys(("os.fork", "os.forkpty", "os.exec", "os.posix_spawn", "os.spawn"), PROCESSES),

@@ -219,15 +219,15 @@ def test_missing_method_is_not_inherited_from_the_solution(tmp_path: Path) -> No
         ("__import__('os').fork()", "your piece can't start or end processes"),
         ("__import__('subprocess').run(['true'])", "your piece can't start or end processes"),
         ("__import__('os').kill(__import__('os').getppid(), 9)", "your piece can't start or end processes"),
-        ("open('store.db', 'w')", "your piece can't write files"),
-        ("__import__('shutil').rmtree('nowhere')", "your piece can't write files"),
+        ("open('store.db', 'w')", "your code can't write files"),
+        ("__import__('shutil').rmtree('nowhere')", "your code can't write files"),
         ("__import__('socket').create_connection(('127.0.0.1', 9))", "your piece can't open connections"),
         ("input('key? ')", "input() waits for you to type"),
         ("breakpoint()", "a debugger waits for you to type"),
         ("__import__('pdb').set_trace()", "a debugger waits for you to type"),
         (
             "__import__('sqlite3').connect('store.db').execute('create table t(x)')",
-            "your piece can't write files",
+            "your code can't write files",
         ),
         ("__import__('shelve').open('store.db')", "your piece can't"),
     ],
@@ -256,7 +256,7 @@ def test_forbidden_call_is_refused_and_its_line_named(line, said, tmp_path):
 def test_a_thread_may_do_no_more_than_its_piece(call, said, tmp_path):
     text = "import concurrent.futures, os, pathlib, socket, sqlite3\n"
     text += f"concurrent.futures.ThreadPoolExecutor().submit({call}).result()\n"
-    assert f"your piece can't {said}" in " ".join(judged(text, tmp_path).split())
+    assert f" can't {said}" in " ".join(judged(text, tmp_path).split())
 
 
 ATTACH = "ATTACH 'a.db' AS a; CREATE TABLE a.t(x)"
