@@ -181,6 +181,6 @@ def _opened(browser: Browser, address: str, chapter: int, cores: int = 2) -> Ite
 def _check(page: Page, text: str) -> Wait:
     """A reader writes for a while first. So Python has started, and the last trace is done."""
     page.wait_for_function(IS_IDLE, polling=100)
-    wait = Wait(*page.evaluate(CHECK(text)))
+    wait = Wait(*page.evaluate(CHECK, text))
     assert wait.outcome, page.inner_text(".kv-verdict")
     return wait
