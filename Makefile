@@ -62,6 +62,7 @@ test-rest: $(READY)  ## the tests that `make test` leaves out, but not the site'
 # The tests that depend on Python's version: tracing, debuggers, asyncio and the disk.
 BY_VERSION := tests/explain/values \
 	tests/design/test_infinite_loop_location.py tests/design/test_loading.py \
+	tests/design/test_new_python.py tests/design/test_accidents.py \
 	tests/course/test_debug_design.py tests/course/test_debugger_pytest_mypy.py tests/script/test_debugger.py \
 	tests/design/test_ide_debugger.py tests/*/test_asyncio_*.py tests/design/test_timers_and_tasks.py \
 	tests/script/test_both_worlds.py tests/design/disk \

@@ -29,12 +29,13 @@ from kvlab.grade.similarity import syntax_error
 from kvlab.grade.submissions import Submission
 from kvlab.system.cores import usable_cores
 from kvlab.system.files import write_atomically
-from kvlab.usercode.load_file import NEW_SYNTAX, NEWEST_PYTHON, described
+from kvlab.usercode.load_file import NEW_BUILTINS, NEW_SYNTAX, NEWEST_PYTHON, described
 from kvlab.version import exact_version
 from kvlab.world.print_capture import Prints
 
 _SEED = re.compile(r" seed=\d+|(?<=\be)\d+\b")
 """Where a run has its seed: in the first line, and in the last value of the fuzzer, such as e4711."""
+_NEW_CALL = re.compile(rf"(?<![\w.])({'|'.join(NEW_BUILTINS)})\(".encode())
 
 
 class Limits(msgspec.Struct, frozen=True):
@@ -187,6 +188,9 @@ def _grade(text: bytes, chapter: Exercise, to: Path, limits: Limits) -> Verdict 
     if verdict.problem and sys.version_info < NEWEST_PYTHON and NEW_SYNTAX.search(syntax_error(text)):
         said = "this Python can't read line {}, but a newer one may. Grade with Python {}.{}"
         return replace(verdict, accident=said.format(verdict.problem.line, *NEWEST_PYTHON))
+    if not verdict.passed and sys.version_info < NEWEST_PYTHON and (call := _NEW_CALL.search(text)):
+        said = "this Python has no builtin {}. Grade with Python {}.{}"
+        return replace(verdict, accident=said.format(call[1].decode(), *NEWEST_PYTHON))
     if _no_grade(verdict):
         return verdict
     _save(verdict, to)

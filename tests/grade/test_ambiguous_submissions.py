@@ -430,7 +430,9 @@ def test_verdict_is_saved_under_the_exact_grader_and_checks(tmp_path, monkeypatc
 
 
 @pytest.mark.skipif(sys.version_info >= (3, 15), reason="it reads this")
-@pytest.mark.parametrize("line", ["lazy import json", "a = [*b for b in c]", "a = {**b for b in c}"])
+@pytest.mark.parametrize(
+    "line", ["lazy import json", "a = [*b for b in c]", "a = {**b for b in c}", "a = frozendict()"]
+)
 def test_older_python_gives_no_zero_for_newer_syntax(grade, monkeypatch, line):
     monkeypatch.setattr(
         batch, "check_piece", lambda *_, **__: PieceVerdict(1, "", "", 1, (), Failure(got="?", line=1))
