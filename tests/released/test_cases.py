@@ -1,6 +1,7 @@
 """What came with 05cd8c52: wins, repairs, a teacher's case with its level, and recordings of trees."""
 
 import json
+import re
 import shutil
 import tarfile
 from pathlib import Path
@@ -36,9 +37,11 @@ def test_level_takes_the_settings_that_it_took():
 @pytest.mark.long
 def test_wins_stay_through_an_update_and_still_win(enter):
     enter("workspace")
-    mine = {name: Path(name).read_bytes() for name in (*THEN["workspace"]["files"], "kvlab.txt")}
+    mine = {name: Path(name).read_bytes() for name in THEN["workspace"]["files"]}
+    notes = Path("kvlab.txt").read_bytes()
     assert "You have changed these" not in kvlab("init --update .").output
     assert {name: Path(name).read_bytes() for name in mine} == mine
+    assert re.sub(rb" code=\w+", b"", Path("kvlab.txt").read_bytes()) == notes  # a pass now names its code
     assert is_within(THEN["workspace"]["progress"], progress())
     assert [kvlab(f"break {key}").exit_code for key in (5, "two-disks", "stale-cache", "hasty")] == [0] * 4
     repaired = {"cases/two-disks": False, "cases/stale-cache": True, "projects/hasty": False}
