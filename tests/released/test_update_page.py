@@ -14,7 +14,7 @@ from tests.cases.fixtures import kvlab
 from tests.helpers.archives import AS_DATA
 
 HERE = Path(__file__).parent
-PAGE = (HERE.parents[1] / "docs/after-an-update.md").read_text(encoding="utf-8")
+PAGE = (HERE.parents[1] / "CHANGELOG.md").read_text(encoding="utf-8")
 
 pytestmark = pytest.mark.long
 
