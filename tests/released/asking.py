@@ -1,6 +1,8 @@
 """Ask today's kvlab about an old workspace, and compare its answer with the old one."""
 
 import json
+import re
+from pathlib import Path
 
 from tests.cases.fixtures import kvlab
 
@@ -21,3 +23,9 @@ def progress():
 def passing(key):
     checks = json.loads(kvlab(f"check {key} --all --json").stdout)["checks"]
     return [check["name"] for check in checks if check["outcome"] == "passed"]
+
+
+def stored(path):
+    """Return a file's bytes. Of kvlab.txt, leave out `code=`, which an update adds to an old note."""
+    data = Path(path).read_bytes()
+    return re.sub(rb" code=\w+", b"", data) if Path(path).name == "kvlab.txt" else data

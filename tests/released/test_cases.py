@@ -1,7 +1,6 @@
 """What came with 05cd8c52: wins, repairs, a teacher's case with its level, and recordings of trees."""
 
 import json
-import re
 import shutil
 import tarfile
 from pathlib import Path
@@ -13,7 +12,7 @@ from kvlab.trace.recording import Recording
 from tests.cases.fixtures import kvlab
 from tests.helpers.archives import AS_DATA
 from tests.released import offers
-from tests.released.asking import is_within, passing, progress
+from tests.released.asking import is_within, passing, progress, stored
 from tests.released.freeze import promised
 
 HERE = Path(__file__).parent
@@ -37,11 +36,9 @@ def test_level_takes_the_settings_that_it_took():
 @pytest.mark.long
 def test_wins_stay_through_an_update_and_still_win(enter):
     enter("workspace")
-    mine = {name: Path(name).read_bytes() for name in THEN["workspace"]["files"]}
-    notes = Path("kvlab.txt").read_bytes()
+    mine = {name: stored(name) for name in (*THEN["workspace"]["files"], "kvlab.txt")}
     assert "You have changed these" not in kvlab("init --update .").output
-    assert {name: Path(name).read_bytes() for name in mine} == mine
-    assert re.sub(rb" code=\w+", b"", Path("kvlab.txt").read_bytes()) == notes  # a pass now names its code
+    assert {name: stored(name) for name in mine} == mine
     assert is_within(THEN["workspace"]["progress"], progress())
     assert [kvlab(f"break {key}").exit_code for key in (5, "two-disks", "stale-cache", "hasty")] == [0] * 4
     repaired = {"cases/two-disks": False, "cases/stale-cache": True, "projects/hasty": False}

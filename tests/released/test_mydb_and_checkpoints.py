@@ -15,7 +15,7 @@ from kvlab.lab.game.checkpoints import Checkpoints
 from kvlab.web.game import Game
 from tests.cases.fixtures import kvlab
 from tests.helpers.archives import AS_DATA
-from tests.released.asking import is_within, progress
+from tests.released.asking import is_within, progress, stored
 
 HERE = Path(__file__).parent
 THEN = json.loads((HERE / "expected-bb8ca54e.json").read_bytes())
@@ -49,7 +49,7 @@ def test_database_stays_through_an_update_and_its_checks(monkeypatch):
     assert is_within(then["progress"], progress())
     assert kvlab("init --update .").exit_code == 0
     assert is_within(then["progress"], progress())
-    assert set(then["lines"]) <= set(text_of("kvlab.txt").splitlines())
+    assert set(then["lines"]) <= set(stored("kvlab.txt").decode().splitlines())
     assert kvlab(f"break {then['win']}").exit_code == 0
     assert [kvlab(f"check {key}").exit_code for key in (then["passes"], f"mydb-{then['begun']}")] == [0, 1]
     assert digests(then["files"]) == then["files"]

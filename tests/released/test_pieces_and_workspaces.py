@@ -20,6 +20,7 @@ from kvlab.lab.app import LabApp
 from tests.helpers.archives import AS_DATA
 from tests.helpers.grader import run_grader
 from tests.lab.pilot import lab, shows, sim, until
+from tests.released.asking import stored
 
 HERE = Path(__file__).parent
 WITH_PIECES = ("2070343", "fcd6082", "53ca71a", "61bfbb8", "ac4810b7")
@@ -124,9 +125,9 @@ def test_update_keeps_the_work_and_renews_all_else(mine: Workspace) -> None:
     assert done(mine) == DONE[version]
     kept = [mine.folder / "kvlab.txt", *mine.folder.rglob("*.bak")]
     kept += [mine.piece(loader.chapter(number)) for number in DONE[version]["build"]]
-    before = [path.read_bytes() for path in kept]
+    before = [stored(path) for path in kept]
     assert kvlab("init", "--update", ".").exit_code == 0
-    assert [path.read_bytes() for path in kept] == before
+    assert [stored(path) for path in kept] == before
     assert done(mine) == DONE[version]
     for chapter in loader.chapters().values():
         lesson = mine.chapter_folder(chapter) / "lesson.md"

@@ -14,6 +14,7 @@ from click.testing import CliRunner
 from kvlab.cli import main
 from tests.helpers.archives import AS_DATA
 from tests.released import offers
+from tests.released.asking import stored
 from tests.released.freeze import promised
 
 PROJECT_PIECES = ("projects/too-big/too_big.py", "projects/corner/corner.py")
@@ -92,7 +93,7 @@ def rows(path: Path) -> list[list[str]]:
 def test_update_keeps_the_pieces_the_hints_and_the_progress(then: Then) -> None:
     failure = "failures/too_big_survives_a_death.scenario"
     kept = [Path(name) for name in (then.piece, *PROJECT_PIECES, "kvlab.txt", failure)]
-    before = [path.read_bytes() for path in kept]
+    before = [stored(path) for path in kept]
     for _ in ("as it is", "after an update"):
         progress = json.loads(kvlab("progress", "--json"))
         assert [number for number, done in progress["chapters"].items() if any(done.values())] == [
@@ -102,7 +103,7 @@ def test_update_keeps_the_pieces_the_hints_and_the_progress(then: Then) -> None:
             progress["projects"][name]["build"] for name in ("always-open", "too-big", "gift-card")
         )
         kvlab("init", "--update", ".")
-    assert [path.read_bytes() for path in kept] == before
+    assert [stored(path) for path in kept] == before
 
 
 @pytest.mark.long
