@@ -217,6 +217,7 @@ def test_the_list_names_every_demo() -> None:
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 def test_black_friday_runs_in_the_simulator_and_shows_a_collapse_and_a_recovery() -> None:
     done = CliRunner().invoke(main, ["demo", BLACK_FRIDAY, "--plain"])
     assert done.exit_code == 0, done.output

@@ -8,6 +8,7 @@ from kvlab.world.sim import SimWorld
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 def test_table_has_the_scores_of_one_hash_map_and_of_5_and_50_servers():
     scores = []
     for name, config in scorecard.entries([1, 9], seed=1, sizes=[5, 50]):

@@ -188,6 +188,7 @@ def test_commands_print_what_the_page_shows(
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 def test_the_lab_tells_of_the_comparison_as_chapter_9_shows() -> None:
     lesson = ROOT / "chapters" / "09_merkle" / "further.md"
     [typed] = [text for _, text in blocks(lesson, "text") if "keys=4000" in text]

@@ -16,7 +16,9 @@ from kvlab.web.publish.reference import DOCS, EXAMPLES, PAGES, page
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("name", PAGES)
+@pytest.mark.parametrize(  # the page of a demo runs it
+    "name", [pytest.param(name, marks=pytest.mark.corpus) if "demo" in name else name for name in PAGES]
+)
 def test_page_in_docs_is_up_to_date(name: str) -> None:
     written = (DOCS / name).read_text(encoding="utf-8")
     assert written == page(name), "run `python -m kvlab.web.publish.reference`, and commit what it writes"

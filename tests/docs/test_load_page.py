@@ -17,6 +17,7 @@ RUSH, CHANGE, PRINTED = re.findall(r"```text\n(.*?)```", PAGE, re.S)
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 def test_scenarios_hold():
     assert (DOCS / "examples/rush.scenario").read_text(encoding="utf-8") == RUSH
     assert run(RUSH).holds
@@ -24,12 +25,14 @@ def test_scenarios_hold():
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 def test_without_retries_the_cluster_recovers():
     lines = [line for line in RUSH.replace(" retries=2", "").splitlines() if not line.startswith("expect")]
     assert run("\n".join([*lines, lines[1], "expect served > 99%"])).holds
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 def test_program_prints_what_the_page_shows(capsys):
     (program,) = re.findall(r"```python\n(.*?)```", PAGE, re.S)
     exec(program, {})

@@ -127,6 +127,7 @@ def test_answer_needs_a_right_clock_unless_it_is_small(written_for, edits, failu
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @each_student
 def test_each_edit_gets_the_student_to_a_later_milestone(student, tmp_path):
     steps = list(steps_of(student))
@@ -136,6 +137,7 @@ def test_each_edit_gets_the_student_to_a_later_milestone(student, tmp_path):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @each_student
 def test_student_begins_with_a_right_chapter_5_and_ends_with_a_right_chapter_6(student, tmp_path):
     (_, first, _), *_, (_, _, last) = steps_of(student)

@@ -239,6 +239,7 @@ NAMED = {
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.usefixtures("small_budget")
 @pytest.mark.parametrize("name", NAMED)
 def test_verdict_names_the_milestone_the_value_and_the_line(name, tmp_path):
@@ -275,6 +276,7 @@ WALK = """
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     ("condition", "turn", "ending"),
     [
@@ -341,6 +343,7 @@ WASTEFUL = {
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize("name", WASTEFUL)
 def test_wasteful_file_passes(name, tmp_path):
     edits = {KEEPS_ALL: f"{KEEPS_ALL}        {WASTEFUL[name]}\n"}

@@ -143,6 +143,7 @@ def test_replay_of_an_empty_endless_loop_doesnt_wait_for_the_guard(tmp_path, mon
 
 
 @pytest.mark.processes
+@pytest.mark.corpus
 @pytest.mark.parametrize("name", ["version_used_twice", "vote_in_memory", "message_per_cart"])
 def test_failure_fits_on_a_screen_below_its_long_prints(tmp_path: Path, name: str) -> None:
     project, check = SUBTLE[name]

@@ -15,7 +15,7 @@ from kvlab.course.projects.project_file import CheckKind
 from kvlab.course.verdict import CheckOutcome, Verdict
 from kvlab.design.examples import EXAMPLES, example
 from kvlab.usercode.load_file import PieceError
-from tests.helpers.seeds import each_seed
+from tests.helpers.seeds import FIRST, each_seed
 from tests.projects.designs import HALF, LAZY, RIGHT, design
 from tests.projects.grading import graded
 
@@ -69,9 +69,13 @@ def grade(project: str, piece: Path, seed: int) -> Verdict:
 
 @each_seed(2)
 @pytest.mark.corpus(chapter="project")
-@pytest.mark.parametrize("is_random", [False, True])  # both kinds of checks in one case would take minutes
-@pytest.mark.parametrize(("project", "node"), pairs(RIGHT))
+@pytest.mark.parametrize(
+    ("project", "node", "is_random"),  # both kinds of checks in one case would take minutes
+    [(project, node, False) for project, node in pairs(RIGHT)]
+    + [(project, node, True) for project, node in pairs(RIGHT) if FIRST or node == RIGHT[project][0]],
+)
 def test_right_node_gets_all_points(project: str, node: str, is_random: bool, seed: int) -> None:
+    """Only the sweep sets the fuzzer on all of the right nodes."""
     names = [check.name for check in find(project).checks if (check.trial is CheckKind.RANDOM) == is_random]
     checks = run_checks(find(project), design(node), seed, only=names, shrinks=False)
     assert [check.name for check in checks if check.passed] == names

@@ -17,6 +17,7 @@ TURNING_POINTS = {
 }
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("point", TURNING_POINTS)
 def test_the_report_shows_the_faulty_line_where_it_did_harm(point):
     assert judged(BUGS[TURNING_POINTS[point]]).harm

@@ -120,6 +120,7 @@ def reason_of(folder, name, old, new, text=""):
     return reason_for(runs, mutant_of(runs.text, old, new), NAMED[name]).steps
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("case", CASES)
 def test_reason_reads_like_this(case, tmp_path, golden):
     name, old, new, *_ = CASES[case]

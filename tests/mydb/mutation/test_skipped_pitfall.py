@@ -51,6 +51,7 @@ def mine(tmp_path, monkeypatch):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize(("step", "number"), PITFALLS)
 def test_our_file_has_a_question_about_each_pitfall(step, number):
     question = asked(step, number)

@@ -18,6 +18,7 @@ def figures(attempt):
     return attempt.servers, attempt.is_through, attempt.p99_ms, attempt.messages_per_request
 
 
+@pytest.mark.corpus
 def test_search_tries_each_size_up_to_the_number_that_we_show():
     attempts = [*find_fewest_servers(SOLUTION)]
     ended = [attempt for attempt in attempts if attempt.is_over]
@@ -33,6 +34,7 @@ def test_search_tries_each_size_up_to_the_number_that_we_show():
 
 
 @pytest.mark.sweep
+@pytest.mark.corpus
 def test_our_chapter_9_needs_the_servers_that_we_show(monkeypatch):
     """Only the sweep tries all smaller clusters."""
     ours = OURS["our chapter 9"]
