@@ -45,6 +45,7 @@ def step_after(page, ms=60_000):
     return page.evaluate("document.querySelector('kv-game').view.moves")
 
 
+@pytest.mark.corpus
 def test_it_leaves_time_to_read_and_stops_at_the_last_step(replay):
     assert step_after(replay, 1000) == 0
     assert step_after(replay) == 1

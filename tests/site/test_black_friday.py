@@ -4,6 +4,7 @@ import json
 import re
 import zipfile
 
+import pytest
 from playwright.sync_api import expect
 
 from kvlab.course.mydb.solutions import solution_text
@@ -23,6 +24,7 @@ NOTE_CHECK = "async (text) => (await import('/live/exercises/load/stored-challen
 NEWEST = "async () => (await import('/live/mydb.js')).newestFile().key"
 
 
+@pytest.mark.corpus
 def test_failure_under_load_has_a_chart_and_one_button_plays_its_run(page):
     page.set_viewport_size({"width": 390, "height": 800})
     page.goto("exercises/?chapter=3")
@@ -43,6 +45,7 @@ def test_failure_under_load_has_a_chart_and_one_button_plays_its_run(page):
     assert page.evaluate("document.documentElement.scrollWidth") == 390
 
 
+@pytest.mark.corpus
 def test_milestones_that_the_copy_passes_are_not_celebrated_after_the_first_edit(page):
     page.goto(ADDRESS)
     says(page, "Ready")
@@ -53,6 +56,7 @@ def test_milestones_that_the_copy_passes_are_not_celebrated_after_the_first_edit
     expect(page.get_by_text("already passes these 3 milestones too:")).to_be_visible(timeout=PATIENCE_MS)
 
 
+@pytest.mark.corpus
 def test_bad_day_plays_at_once(page):
     page.goto(ADDRESS)
     button(page, "Watch the bad day").click(timeout=PATIENCE_MS)
@@ -60,6 +64,7 @@ def test_bad_day_plays_at_once(page):
     expect(page.locator(".kv-load-said")).to_contain_text("retries a second", timeout=PATIENCE_MS)
 
 
+@pytest.mark.corpus
 def test_challenge_can_be_stopped_and_its_result_belongs_to_its_code(page, site):
     about = json.loads((site / "live/exercises/mydb-load.json").read_text(encoding="utf-8"))
     enough = about["challenge"]["ours"]["our solution"]["servers"]

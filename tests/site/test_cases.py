@@ -30,6 +30,7 @@ def watch_to_the_end(page, film, ending):
     expect(page.locator("kv-game")).to_be_hidden()
 
 
+@pytest.mark.corpus
 def test_one_key_puts_your_repair_on_the_board_and_one_that_hangs_can_be_stopped(page):
     case, entry = our_cases()["stale-cache"], "kvlab-exercise-stale-cache /"
     whose, first = page.locator(".kv-whose"), solution(case.key)[0][0]
@@ -62,6 +63,7 @@ def test_one_key_puts_your_repair_on_the_board_and_one_that_hangs_can_be_stopped
     expect(page.locator(".kv-game-notice")).to_contain_text("You stopped it")
 
 
+@pytest.mark.corpus
 def test_reader_goes_from_the_lesson_to_a_repair_and_downloads_it(page, tmp_path):
     case = our_cases()["stale-cache"]
     repair = repaired(case.key, RIGHT[case.key]["counts the forgets"])
@@ -104,6 +106,7 @@ def test_reader_goes_from_the_lesson_to_a_repair_and_downloads_it(page, tmp_path
     expect(cards.first).to_contain_text("✓ Broken · ✓ Repaired")
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize(("case", "width"), [("two-disks", 1280), ("zombie", 320)])
 def test_marked_line_is_in_view_of_its_listing_and_the_page_does_not_scroll_sideways(page, case, width):
     page.set_viewport_size({"width": width, "height": 800})

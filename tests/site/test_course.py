@@ -74,6 +74,7 @@ def test_each_part_of_an_exercise_answers_and_is_in_the_progress(page: Page) -> 
     assert progress == ["3 predict 4/5", "3 break break.scenario", "3 measure"]
 
 
+@pytest.mark.corpus
 def test_a_long_measurement_says_how_far_it_is_and_can_be_stopped(page: Page) -> None:
     open_exercise(page, 7)
     turn_to(page, "Measure")
@@ -294,6 +295,7 @@ def test_the_home_page_and_the_header_say_where_you_are(quiet_page: Page) -> Non
     expect(page.locator(".kv-path a")).to_have_text(["Learn", "Break", "Build ✓", "Repair"])
 
 
+@pytest.mark.corpus
 def test_a_piece_that_passes_runs_in_the_lab_and_in_the_lesson(page: Page) -> None:
     open_exercise(page, 3)
     write(page, RING.file("solution.py").read_text(encoding="utf-8") + "\nprint('this is my ring')\n")
@@ -319,6 +321,7 @@ def test_a_piece_that_passes_runs_in_the_lab_and_in_the_lesson(page: Page) -> No
     expect(figure.locator(".kv-load")).to_contain_text("Your own code", timeout=PATIENCE_MS)
 
 
+@pytest.mark.corpus
 def test_the_lab_leads_a_phone_to_the_lesson_and_opens_on_a_tablet(page: Page) -> None:
     page.set_viewport_size({"width": 360, "height": 740})
     page.goto("try/?stage=3")

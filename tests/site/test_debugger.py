@@ -73,6 +73,7 @@ def go_to(page, words, kind="request"):
     expect(said(page)).to_contain_text(words)
 
 
+@pytest.mark.corpus
 def test_first_screen_of_a_late_chapter_has_the_situation_its_faults_and_eight_values(context):
     page = context.new_page()
     page.goto("exercises/?chapter=mydb-8")
@@ -89,6 +90,7 @@ def test_first_screen_of_a_late_chapter_has_the_situation_its_faults_and_eight_v
         )
 
 
+@pytest.mark.corpus
 def test_first_screen_has_few_words_the_picture_and_the_marked_line_with_its_values(page):
     above = " ".join(
         page.locator(".kv-verdict, .kv-run-situation, .kv-run-headline, .kv-run-notes").all_inner_texts()
@@ -218,6 +220,7 @@ def test_phone_has_the_lines_below_the_picture_and_shuts_no_reader_out(opened, a
         assert [(one["id"], one["nodes"][0]["html"]) for one in page.evaluate(CHECK)["violations"]] == []
 
 
+@pytest.mark.corpus
 def test_run_takes_own_keys_kills_and_cuts_and_leads_back_to_the_failure(page):
     failure = headline(page).inner_text()
 

@@ -1,5 +1,6 @@
 """The defense on the site: the grid, kvlab's search, its fault models and its extra powers."""
 
+import pytest
 from playwright.sync_api import expect
 
 from tests.site.exercise_page import PATIENCE_MS
@@ -33,6 +34,7 @@ def shows_result(page, outcome):
         expect(page.locator(part)).to_be_in_viewport(ratio=0.99)
 
 
+@pytest.mark.corpus
 def test_a_phone_loses_wins_comes_back_to_its_grid_and_gives_kvlab_each_extra_power(page, axe):
     page.emulate_media(reduced_motion="reduce")
     page.set_viewport_size(PHONE)

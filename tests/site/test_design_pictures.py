@@ -1,5 +1,6 @@
 """The pictures of the reader's design in a browser: next to Run, and in the finale's shop."""
 
+import pytest
 from playwright.sync_api import Page, expect
 
 from kvlab.course.mydb.registry import SOLUTION_NAMES
@@ -11,6 +12,7 @@ MARKUP = "<img src=x>"
 KEEP = "async (text) => (await import('../live/work.js')).keep('mydb-9', { text })"
 
 
+@pytest.mark.corpus
 def test_run_opens_on_the_chapters_picture_and_shows_keys_as_text(page: Page) -> None:
     open_page(page, "exercises/?chapter=mydb-4")
     write(page, RING)
@@ -31,6 +33,7 @@ def test_run_opens_on_the_chapters_picture_and_shows_keys_as_text(page: Page) ->
     expect(pictures.locator("table")).to_have_count(0)
 
 
+@pytest.mark.corpus
 def test_picture_opens_in_view(page: Page) -> None:
     page.set_viewport_size({"width": 1280, "height": 640})
     open_page(page, "exercises/?chapter=mydb-4")
@@ -42,6 +45,7 @@ def test_picture_opens_in_view(page: Page) -> None:
     expect(page.locator(".kv-design-panel")).to_be_in_viewport(ratio=0.9)
 
 
+@pytest.mark.corpus
 def test_pictures_of_the_shop_follow_its_slider(quiet_page: Page) -> None:
     page = quiet_page
     page.emulate_media(reduced_motion="reduce")

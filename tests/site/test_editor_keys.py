@@ -135,6 +135,7 @@ class Mine(kvlab.Node):
         '''
 
 
+@pytest.mark.corpus
 @pytest.mark.usefixtures("without_python")
 def test_completion_offers_names_of_kvlab_and_of_the_readers_class(page: Page, axe: Path) -> None:
     open_editor(page)
@@ -184,6 +185,7 @@ class Market:
                     '''
 
 
+@pytest.mark.corpus
 @pytest.mark.usefixtures("without_python")
 def test_completion_offers_the_names_in_scope_and_those_of_python(page: Page, axe: Path) -> None:
     open_editor(page)
@@ -241,6 +243,7 @@ def test_typing_a_statement_with_its_closing_brackets_doubles_none(page: Page) -
     assert written(page) == "f(g(a))"  # this one was missing
 
 
+@pytest.mark.corpus
 def test_undefined_names_are_marked_and_pyflakes_never_holds_up_a_check(page: Page, axe: Path) -> None:
     downloads: list[Route] = []
     page.route("**/editor.zip-*", lambda route: downloads.append(route))
@@ -283,6 +286,7 @@ HOLD_ANSWERS = """() => {
 """Delays Python's next answer until `release()`."""
 
 
+@pytest.mark.corpus
 def test_syntax_error_is_marked_before_check_and_only_in_its_own_text(page: Page, axe: Path) -> None:
     open_editor(page)
     says(page, "Ready")
@@ -307,6 +311,7 @@ def test_syntax_error_is_marked_before_check_and_only_in_its_own_text(page: Page
     assert notice.text_content() == ""
 
 
+@pytest.mark.corpus
 def test_workbench_waits_for_its_python_and_for_the_line_being_typed(page: Page) -> None:
     open_editor(page, "workbench/")
     write(page, "milk = 1\n")

@@ -92,6 +92,7 @@ def test_failed_check_leaves_the_code_in_view(path, headline, action, text, page
     assert not too_small(page, "article")
 
 
+@pytest.mark.corpus
 def test_workbench_shows_code_controls_and_picture_together(page: Page) -> None:
     on_a_laptop(page, "workbench/")
     always = page.locator(".kv-editor"), button(page, "Run"), button(page, "Fuzz")

@@ -47,6 +47,7 @@ def why(page: Page) -> Locator:
     return page.locator(".kv-explained").first
 
 
+@pytest.mark.corpus
 def test_the_starter_says_where_to_start(ring: Page) -> None:
     write(ring, STARTER)
     button(ring, "Check").click()
@@ -71,6 +72,7 @@ def test_an_endless_loop_is_named_with_its_line(ring: Page) -> None:
     expect(why(ring)).to_contain_text("while True: pass")
 
 
+@pytest.mark.corpus
 def test_a_page_whose_python_hangs_can_stop_it_and_check_again(ring: Page) -> None:
     write(ring, "x = 10 ** 10 ** 10\n" + SOLUTION.replace("from __future__ import annotations", ""))
     button(ring, "Check").click()
@@ -83,6 +85,7 @@ def test_a_page_whose_python_hangs_can_stop_it_and_check_again(ring: Page) -> No
     expect(ring.locator(".kv-solution")).to_contain_text("The solution of chapter 3")
 
 
+@pytest.mark.corpus
 def test_python_that_takes_long_works_on_until_you_stop_it_and_your_code_stays(page: Page) -> None:
     page.clock.install()
     open_exercise(page, 1)
@@ -175,6 +178,7 @@ def test_work_is_there_even_if_python_does_not_load(browser: Browser, address: s
         expect(button(page, "Download my work")).to_be_enabled()
 
 
+@pytest.mark.corpus
 def test_hints_come_one_at_a_time_and_the_solution_after_a_question(page: Page) -> None:
     open_exercise(page, 2)
     expect(page.get_by_role("heading", name="Tip")).to_have_count(0)
@@ -202,6 +206,7 @@ def test_keyboard_users_pass_the_editor_and_can_leave_it(page: Page) -> None:
     assert written(page) == before.replace("raise", "    raise", 1), "the cursor is where you begin"
 
 
+@pytest.mark.corpus
 def test_hints_follow_the_part_that_fails(page: Page) -> None:
     open_exercise(page, 7)
     button(page, "Tip").click()

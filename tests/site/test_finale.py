@@ -69,6 +69,7 @@ def native_card(tmp_path, monkeypatch):
         return native.card()["svg"]
 
 
+@pytest.mark.corpus
 def test_stop_gives_the_card_so_far_which_stays_until_the_code_changes(quiet_page):
     page = quiet_page
     attack, card = (page.locator(f"[data-finale={name}]") for name in ("attack", "card"))
@@ -97,6 +98,7 @@ def test_stop_gives_the_card_so_far_which_stays_until_the_code_changes(quiet_pag
     expect(card).to_have_text(re.compile("^Your code has changed"))
 
 
+@pytest.mark.corpus
 def test_only_a_file_that_survives_gets_a_card_and_the_shop_runs_on_it(quiet_page, native_card, address):
     page = quiet_page
     attack, shop, card = (page.locator(f"[data-finale={name}]") for name in ("attack", "shop", "card"))

@@ -96,6 +96,7 @@ def test_double_tap_makes_one_move(page: Page) -> None:
     has_moves(page, SOLUTION[:1])
 
 
+@pytest.mark.corpus
 @pytest.mark.usefixtures("without_python")
 @pytest.mark.parametrize("where", [f"{loader.chapter(LEVEL).place}/lesson/", "chapters/cases/zombie/story/"])
 def test_reload_and_back_keep_the_game_of_a_lesson_or_a_story(page: Page, where: str) -> None:

@@ -34,6 +34,7 @@ def test_first_screen_says_what_this_is_and_has_the_first_step_and_the_cluster(s
         expect(shown).to_be_in_viewport(ratio=WHOLE)
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("path", ["", "chapters/05_quorum/lesson/", "licenses/"])
 def test_header_is_low_and_shows_the_same_links(path: str, screen: Page) -> None:
     screen.goto(path)

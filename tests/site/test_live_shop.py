@@ -24,6 +24,7 @@ def tells(page: Page, text: str) -> None:
     expect(page.locator(".kv-live-said")).to_contain_text(text, timeout=PATIENCE_MS)
 
 
+@pytest.mark.corpus
 def test_keyboard_cuts_and_kills_and_a_phone_marks_an_old_value(page: Page) -> None:
     text = example("one_server").read_text(encoding="utf-8")
     run(page, "workbench/", text.replace('self.call("n1", self.read, key)', "self.read(key)"))
@@ -47,6 +48,7 @@ def test_keyboard_cuts_and_kills_and_a_phone_marks_an_old_value(page: Page) -> N
     )
 
 
+@pytest.mark.corpus
 def test_values_do_not_cover_the_code_after_a_narrow_window_grows(page: Page) -> None:
     page.set_viewport_size({"width": 390, "height": 844})
     text = example("one_server").read_text(encoding="utf-8")
@@ -57,6 +59,7 @@ def test_values_do_not_cover_the_code_after_a_narrow_window_grows(page: Page) ->
     assert values.bounding_box()["x"] > page.locator("kv-workbench").evaluate(END_OF_LINE, 7)
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("width", [390, 1280])
 def test_caption_and_stop_stay_in_view_below_more_actions(page: Page, width: int) -> None:
     page.set_viewport_size({"width": width, "height": 720})
@@ -72,6 +75,7 @@ def test_caption_and_stop_stay_in_view_below_more_actions(page: Page, width: int
     expect(button(page, "Stop the servers")).to_be_in_viewport(ratio=0.99, timeout=PATIENCE_MS)
 
 
+@pytest.mark.corpus
 def test_finale_has_its_three_days(page: Page) -> None:
     run(page, "exercises/?chapter=mydb-grows", example("dynamo").read_text(encoding="utf-8"))
     button(page, "More actions").click()

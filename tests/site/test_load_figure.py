@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 
+import pytest
 from playwright.sync_api import Browser, Locator, Page, expect
 
 from tests.site.lessons import PATIENCE_MS, says
@@ -54,6 +55,7 @@ def test_stop_at_the_start_says_so_and_keeps_the_row(quiet_page: Page, without_p
         expect(figure.locator(".kv-picture")).to_contain_text(words)
 
 
+@pytest.mark.corpus
 def test_blocked_download_says_so_keeps_the_row_and_can_be_repeated(browser: Browser, address: str) -> None:
     with browser.new_context(base_url=address, service_workers="block") as context:
         context.route("**/store.zip-*", lambda route: route.abort())
@@ -71,6 +73,7 @@ def test_blocked_download_says_so_keeps_the_row_and_can_be_repeated(browser: Bro
         says(figure, "customers who have left")
 
 
+@pytest.mark.corpus
 def test_rows_with_and_without_the_switch_stay_side_by_side(quiet_page: Page) -> None:
     quiet_page.set_viewport_size({"width": 390, "height": 844})
     quiet_page.goto("chapters/05_quorum/lesson/", wait_until="domcontentloaded")
@@ -89,6 +92,7 @@ def test_rows_with_and_without_the_switch_stay_side_by_side(quiet_page: Page) ->
     expect(without.locator(".kv-card")).to_have_count(0)
 
 
+@pytest.mark.corpus
 def test_readers_file_gets_its_error_and_runs_after_the_repair(quiet_page: Page) -> None:
     quiet_page.goto("glossary/")
     save_file(quiet_page, STORE.replace("return self.store.get(key)", "while True: pass"))
@@ -106,6 +110,7 @@ def test_readers_file_gets_its_error_and_runs_after_the_repair(quiet_page: Page)
     expect(figure.locator(".kv-said")).to_have_text("n1 isn't full: it's 23% busy.")
 
 
+@pytest.mark.corpus
 def test_black_friday_runs_the_file_of_chapter_9_until_the_exercise_has_one(quiet_page: Page) -> None:
     quiet_page.goto("glossary/")
     save_file(quiet_page, STORE, "mydb-9")

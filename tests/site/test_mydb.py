@@ -109,6 +109,7 @@ def test_tips_are_those_of_the_earlier_chapters_milestone_that_fails(page, tmp_p
     assert f"chapter_3_{failing.name}=1" in page.evaluate("localStorage['kvlab-progress /']")
 
 
+@pytest.mark.corpus
 def test_reader_keeps_their_place_when_an_earlier_milestone_breaks(page):
     rules = [one.rule for one in mydb(1).milestones]
     open_step(page, 1)
@@ -146,6 +147,7 @@ def test_reader_keeps_their_place_when_an_earlier_milestone_breaks(page):
     expect(page.locator(".kv-moved")).to_contain_text("less than half of the points")
 
 
+@pytest.mark.corpus
 def test_slow_milestone_has_its_task_and_tips_during_the_check_and_after_stop(page):
     open_step(page, 1)
     write(
@@ -191,6 +193,7 @@ def test_new_reader_who_goes_further_with_a_piece_is_not_asked(quiet_page):
     leads_to(page, "mydb-3")
 
 
+@pytest.mark.corpus
 def test_all_milestones_of_the_longest_chapter_fit_on_a_phone(page):
     page.set_viewport_size({"width": 390, "height": 800})
     open_step(page, 6)
@@ -200,6 +203,7 @@ def test_all_milestones_of_the_longest_chapter_fit_on_a_phone(page):
     assert page.evaluate("document.documentElement.scrollWidth") <= 390
 
 
+@pytest.mark.corpus
 def test_pass_offers_questions_whose_runs_leave_the_editor_alone(page):
     open_step(page, 1)
     write(page, solution_text(1))
@@ -222,6 +226,7 @@ def test_pass_offers_questions_whose_runs_leave_the_editor_alone(page):
     expect(questions).to_be_hidden()
 
 
+@pytest.mark.corpus
 def test_skipped_pitfall_offers_one_question_above_the_next_task(page):
     open_step(page, 1)
     write(page, FORGETS_THE_ORDER)

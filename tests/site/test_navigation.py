@@ -124,6 +124,7 @@ def test_reader_does_the_steps_of_chapter_1_and_goes_on_in_a_terminal(phone, tmp
     is_at(page, second)
 
 
+@pytest.mark.corpus
 @pytest.mark.usefixtures("without_python")
 def test_offered_way_leads_through_all_chapters(phone):
     """The work of a step is noted as its page notes it. The test above does it for real."""
@@ -144,6 +145,7 @@ def test_offered_way_leads_through_all_chapters(phone):
     expect(page.locator("h1")).to_contain_text("Your own design")
 
 
+@pytest.mark.corpus
 def test_lessons_guess_is_not_asked_again(phone):
     phone.goto("chapters/05_quorum/lesson/")
     phone.locator("kv-guess").get_by_role("button", name="milk").click()
@@ -196,6 +198,7 @@ def test_map_marks_what_is_done_and_names_the_next_step(phone, page):
     is_at(phone, Stop(5, Step.BUILD))
 
 
+@pytest.mark.corpus
 @pytest.mark.usefixtures("without_python")
 @pytest.mark.parametrize("come_back", ["reload", "back"])
 def test_reader_who_comes_back_to_a_lesson_is_in_the_same_step(phone, come_back):

@@ -69,6 +69,7 @@ def test_step_begins_as_a_copy_of_the_one_before_and_its_download_names_its_form
         assert packed.read("kvlab.txt").splitlines()[1] == b"format 99"
 
 
+@pytest.mark.corpus
 def test_steps_can_be_done_in_any_order_and_the_download_says_where_a_copy_came_from(page):
     first, second = reversed(OPTIONAL_STEPS[:2])
     page.goto("your-database/")

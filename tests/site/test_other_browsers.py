@@ -45,6 +45,7 @@ def browser(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFac
         yield browser
 
 
+@pytest.mark.corpus
 def test_a_click_on_the_home_page_kills_a_server(browser: Browser, address: str) -> None:
     browser.open(address)
     browser.says("kv-cluster", "Start over")
@@ -72,6 +73,7 @@ def test_code_passes_and_the_back_button_never_brings_back_old_code(browser: Bro
     assert "newer = 1" in browser.run(STORED)
 
 
+@pytest.mark.corpus
 def test_a_failure_is_drawn_into_the_editor_and_its_slider_moves(browser: Browser, address: str) -> None:
     browser.open(f"{address}exercises/?chapter=mydb-1")
     browser.says(".kv-said", "Ready")
@@ -86,6 +88,7 @@ def test_a_failure_is_drawn_into_the_editor_and_its_slider_moves(browser: Browse
     assert browser.run(f"return ({CAN_INTERRUPT})(args[0])", solution_text(9))
 
 
+@pytest.mark.corpus
 def test_the_lab_can_be_seen_as_a_whole_and_takes_keys(browser: Browser, address: str) -> None:
     browser.open(f"{address}try/?stage=5")
     browser.says(".xterm-rows", "5/5 up")
@@ -94,6 +97,7 @@ def test_the_lab_can_be_seen_as_a_whole_and_takes_keys(browser: Browser, address
     browser.says(".xterm-rows", "4/5 up")
 
 
+@pytest.mark.corpus
 def test_a_level_can_be_won(browser: Browser, address: str) -> None:
     browser.open(f"{address}game/?level=5")
     browser.says(".kv-score", "0 moves")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
 from playwright.sync_api import Page, expect
 
 from kvlab.course import workspace_zip
@@ -12,6 +13,7 @@ from tests.projects.alone import ALONE
 from tests.site.exercise_page import button, marked_lines, says, traced, write
 
 
+@pytest.mark.corpus
 def test_reader_goes_from_the_letter_to_a_failure_and_downloads_the_design(
     page: Page, tmp_path: Path
 ) -> None:

@@ -81,6 +81,7 @@ def workers_with_parts(page):
     return page.evaluate("new Set(asked.filter((a) => a.method === 'run_part').map((a) => a.worker)).size")
 
 
+@pytest.mark.corpus
 def test_page_says_how_far_it_is_and_run_works_meanwhile(page):
     last = page.evaluate("document.querySelector('kv-exercise').about.parts.findLast((a) => a.runs > 1).name")
     check(page, RIGHT, holds=f"asked === 'run_part' && request.includes('{last}')")
@@ -97,6 +98,7 @@ def test_page_says_how_far_it_is_and_run_works_meanwhile(page):
     assert workers_with_parts(page) == 2
 
 
+@pytest.mark.corpus
 def test_verdict_stays_in_place_when_its_lines_come_and_a_comment_starts_no_search(page):
     check(page, CRASHES, holds="asked === 'explain'")
     says(page, FAILS)
@@ -142,6 +144,7 @@ def test_request_of_the_reader_interrupts_a_long_part(page):
     assert page.evaluate(CAN_INTERRUPT, solution_text(9))
 
 
+@pytest.mark.corpus
 def test_check_works_after_a_hang_and_without_its_second_worker(browser, address):
     fails = "data:text/javascript,postMessage({ state: 'failed', error: 'no memory' })"
     with visit(browser, address, cores=2) as context:
@@ -182,6 +185,7 @@ def test_edit_removes_the_marks_of_a_stopped_check(page):
     expect(page.locator(".kv-check-ok, .kv-measured > *")).to_have_count(0)
 
 
+@pytest.mark.corpus
 def test_check_on_a_phone_outlives_stopped_servers_and_its_pass_stays_in_view(browser, address):
     with visit(browser, address) as context:
         context.add_init_script(SPY)

@@ -58,6 +58,7 @@ def expect_among_first(count: int, page: Page, words: str, address: str) -> None
     expect(found, words).to_be_visible(timeout=30_000)
 
 
+@pytest.mark.corpus
 def test_search_finds_the_answers_to_questions_and_the_usual_names_of_ideas(browser, address: str) -> None:
     with visit(browser, address, search=True) as context:
         page = context.new_page()

@@ -16,6 +16,7 @@ def says(page: Page, text: str) -> None:
     expect(page.locator(".kv-result-side")).to_contain_text(text, timeout=PATIENCE_MS, use_inner_text=True)
 
 
+@pytest.mark.corpus
 def test_lesson_shows_two_primaries(context: BrowserContext) -> None:
     figure = lessons.open_cluster(lessons.Book(context), "your-own-design/", "two_primaries")
     figure.get_by_role("button", name="Cut off n1").click()
@@ -52,6 +53,7 @@ def stores_milk(page: Page, node: str) -> None:
     expect(button(page, f"{node} now has: milk")).to_be_visible(timeout=PATIENCE_MS)
 
 
+@pytest.mark.corpus
 def test_reader_edits_a_node_watches_it_and_lets_the_fuzzer_break_it(page: Page) -> None:
     open_workbench(page)
     run(page, '"n1"', '"n2"')
@@ -73,6 +75,7 @@ def test_reader_edits_a_node_watches_it_and_lets_the_fuzzer_break_it(page: Page)
     expect(headline(page)).to_have_count(0)
 
 
+@pytest.mark.corpus
 def test_endless_loop_does_not_hang_the_page(page: Page) -> None:
     open_workbench(page)
     run(page, "self.store[key] = value", "while True: pass")
@@ -87,6 +90,7 @@ def test_endless_loop_does_not_hang_the_page(page: Page) -> None:
     stores_milk(page, "n3")
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     ("line", "said"),
     [
