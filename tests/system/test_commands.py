@@ -1,6 +1,7 @@
 """The commands that start processes, wait for keys, or end at a signal, as programs on any system."""
 
 import asyncio
+import ctypes
 import json
 import re
 import shutil
@@ -30,7 +31,7 @@ def test_doctor_finds_nothing_that_fails():
         findings = json.loads(doctor.stdout.read())["findings"]
     assert [one for one in findings if one["verdict"] == "failed"] == []
     assert "pause" in [one["check"] for one in findings]
-    if OS.is_windows:
+    if OS.is_windows and not hasattr(ctypes.cdll.ntdll, "wine_get_version"):  # Wine names no caller
         assert any("can't use your clusters" in one["says"] for one in findings)
 
 
