@@ -2,8 +2,8 @@
 
 It runs in the same process as the checks. So we look for forbidden imports before it runs. While it runs,
 usercode/audit_hook.py refuses processes, connections and writes, as in each command. A check also refuses
-reading and the keyboard, and trusts no code that the reader's calls. Then tampering.py makes sure that the
-checks are still the same.
+reading and the keyboard, even if a library does it for the reader's code. Then tampering.py makes sure that
+the checks are still the same.
 
 Deviation: this stops mistakes and simple cheating. Determined code can do anything in its own Python process.
 docs/autograders.md says what we don't defend against.

@@ -6,15 +6,17 @@ other code has its own rights, even if it runs inside a call of the reader's: kv
 handler of the program that uses `kvlab.Cluster`.
 
 Deviation: this is no sandbox. C code reports nothing, and code that wants to can get around it.
+Deviation: `atexit.unregister` doesn't find a handler of the reader's, because that is wrapped.
 """
 
 import atexit
 import os
 import sys
 import threading
+import weakref
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
-from functools import cache, partial
+from functools import cache, partial, partialmethod
 from types import FrameType, ModuleType
 from typing import Any
 
@@ -23,9 +25,9 @@ type Blame = Callable[[str], Exception]
 type Rule = Callable[[str, tuple[Any, ...]], None]
 """Gets an audit event with its arguments, and raises an error if it's forbidden."""
 
-PROCESSES = "your piece can't start or end processes"
+PROCESSES = "your code can't start or end processes"
 FILES = "your code can't write files, or delete them. To debug, use print"
-NETWORK = "your piece can't open connections. Reach other nodes through the objects that you were given"
+NETWORK = "your code can't open connections. Reach other nodes through the objects that you were given"
 REFUSED = {
     **dict.fromkeys(("os.fork", "os.forkpty", "os.exec", "os.posix_spawn", "os.spawn"), PROCESSES),
     **dict.fromkeys(("subprocess.Popen", "_posixsubprocess.fork_exec", "os.system", "pty.spawn"), PROCESSES),
@@ -84,7 +86,9 @@ def _install() -> None:
     _rules.update(dict.fromkeys((*REFUSED, "open", "sqlite3.connect"), (_refuse_damage,)))
     _rules["import"] = (_follow_import,)
     _rules["_thread.start_joinable_thread"] = (_follow_thread,)
-    atexit.register = partial(_follow_exit_handler, atexit.register)  # it has no audit event
+    # These two have no audit event.
+    atexit.register = partial(_follow_exit_handler, atexit.register)
+    weakref.finalize.__init__ = partialmethod(_follow_finalizer, weakref.finalize.__init__)  # type: ignore[method-assign, assignment]
     sys.addaudithook(_hook)
 
 
@@ -129,6 +133,15 @@ def _follow_exit_handler(register: Callable[..., Any], handler: Any, /, *args: A
         register(call_for, blame, handler, *args, **options)
         return handler
     return register(handler, *args, **options)
+
+
+def _follow_finalizer(
+    finalizer: Any, init: Callable[..., None], target: Any, function: Any, /, *args: Any, **options: Any
+) -> None:
+    """Do what `weakref.finalize` does, and guard a function that the reader's file gives it."""
+    if blame := _blame_of(sys._getframe(1)):
+        function = partial(call_for, blame, function)
+    init(finalizer, target, function, *args, **options)
 
 
 def _find_blame() -> Blame | None:

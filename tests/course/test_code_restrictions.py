@@ -216,12 +216,12 @@ def test_missing_method_is_not_inherited_from_the_solution(tmp_path: Path) -> No
 @pytest.mark.parametrize(
     ("line", "said"),
     [
-        ("__import__('os').fork()", "your piece can't start or end processes"),
-        ("__import__('subprocess').run(['true'])", "your piece can't start or end processes"),
-        ("__import__('os').kill(__import__('os').getppid(), 9)", "your piece can't start or end processes"),
+        ("__import__('os').fork()", "your code can't start or end processes"),
+        ("__import__('subprocess').run(['true'])", "your code can't start or end processes"),
+        ("__import__('os').kill(__import__('os').getppid(), 9)", "your code can't start or end processes"),
         ("open('store.db', 'w')", "your code can't write files"),
         ("__import__('shutil').rmtree('nowhere')", "your code can't write files"),
-        ("__import__('socket').create_connection(('127.0.0.1', 9))", "your piece can't open connections"),
+        ("__import__('socket').create_connection(('127.0.0.1', 9))", "your code can't open connections"),
         ("input('key? ')", "input() waits for you to type"),
         ("breakpoint()", "a debugger waits for you to type"),
         ("__import__('pdb').set_trace()", "a debugger waits for you to type"),

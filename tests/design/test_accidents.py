@@ -38,7 +38,7 @@ ACCIDENTS = {
     "os.kill(os.getpid(), 0)": PROCESSES,
     "with socket.socket() as one: one.bind(('127.0.0.1', 0))": NETWORK,
 }
-DESIGN = """import asyncio, atexit, shutil
+DESIGN = """import asyncio, atexit, shutil, weakref
 
 import kvlab
 
@@ -92,8 +92,9 @@ def test_callback_of_a_design_deletes_nothing(tmp_path):
 
 
 @pytest.mark.processes
-def test_exit_handler_of_a_design_deletes_nothing_but_that_of_its_host_may(tmp_path):
-    file = written(tmp_path, DESIGN.replace("LINE", "atexit.register(shutil.rmtree, 'reports')"))
+@pytest.mark.parametrize("register", ["atexit.register(", "weakref.finalize(Tidy, "])
+def test_exit_handler_of_a_design_deletes_nothing_but_that_of_its_host_may(register, tmp_path):
+    file = written(tmp_path, DESIGN.replace("LINE", f"{register}shutil.rmtree, 'reports')"))
     program = """
 import atexit, os, sys, kvlab
 with kvlab.Cluster(sys.argv[1], nodes=1) as cluster:

@@ -54,7 +54,7 @@ CLASS = {
     "eve": ("def (", "can't read this"),
     "fay": (at_each_get("while True: pass"), "this never returns"),
     "gus": (at_each_get("hog = [bytes(10**8) for _ in range(100)]"), "MemoryError"),
-    "hal": (at_each_get("__import__('os').fork()"), "your piece can't start or end processes"),
+    "hal": (at_each_get("__import__('os').fork()"), "your code can't start or end processes"),
     "ida": (None, "This can't be graded: an empty submission."),
     "jon": (RIGHT + PEEKING, "your piece can't read files"),
     "kim": (at_each_get("print('x' * next(SIZES, 100_000))") + HUGE, "all 16 checks pass"),
