@@ -105,7 +105,7 @@ def write_autograder(
     settings = Settings(service, tuple(one.key for one in chapters), HOME_SEED, has_cap, challenge)
     if service == "github":
         return _for_github(files | {_SETTINGS: msgspec.json.encode(settings)}, out)
-    settings = replace(settings, seed=seed or _seed_of(out / _ZIP, settings) or secret_seed())
+    settings = replace(settings, seed=seed or _earlier_seed(out, settings) or secret_seed())
     backups = _for_gradescope(files | {_SETTINGS: msgspec.json.encode(settings)}, out)
     leaderboard = " Turn on the leaderboard there too." if challenge else ""
     return (
@@ -115,14 +115,18 @@ def write_autograder(
     ).rstrip()
 
 
-def _seed_of(path: Path, wanted: Settings) -> int | None:
-    """Return the secret seed of an earlier autograder of the same exercises, so an update keeps grades."""
-    try:
-        with zipfile.ZipFile(path) as packed:
-            before = msgspec.json.decode(packed.read(_SETTINGS), type=Settings)
-    except FileNotFoundError, zipfile.BadZipFile, KeyError, msgspec.MsgspecError:
-        return None  # there's none, or it isn't from kvlab
-    return before.seed if before.chapters == wanted.chapters and before.seed != HOME_SEED else None
+def _earlier_seed(out: Path, wanted: Settings) -> int | None:
+    """Return the secret seed of the last autograder of the same exercises, so an update keeps grades."""
+    zips = sorted(out.glob("autograder*.zip"), key=lambda path: (path.name == _ZIP, path.stat().st_mtime_ns))
+    for path in reversed(zips):
+        try:
+            with zipfile.ZipFile(path) as packed:
+                before = msgspec.json.decode(packed.read(_SETTINGS), type=Settings)
+        except zipfile.BadZipFile, KeyError, msgspec.MsgspecError:
+            continue  # it isn't from kvlab
+        if before.chapters == wanted.chapters:
+            return None if before.seed == HOME_SEED else before.seed
+    return None
 
 
 def _for_gradescope(files: Mapping[str, bytes], out: Path) -> list[Path]:
@@ -133,6 +137,7 @@ def _for_gradescope(files: Mapping[str, bytes], out: Path) -> list[Path]:
     out.mkdir(parents=True, exist_ok=True)  # so only the zip is ignored: GitHub's autograder may go there too
     make_private(out, ["autograder*.zip"])
     backups = back_up([out / _ZIP])
+    (out / _ZIP).touch(mode=0o600)  # it has the seed, and others may be able to read the folder
     with zipfile.ZipFile(out / _ZIP, "w") as packed:
         for name, data in files.items():
             packed.writestr(name, data)

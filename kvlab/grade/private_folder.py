@@ -13,7 +13,13 @@ def make_private(folder: Path, patterns: Iterable[str]) -> None:
     """
     rules = folder / ".gitignore"
     if not folder.is_dir():
-        folder.mkdir(mode=0o700, parents=True, exist_ok=True)
+        for missing in reversed([one for one in (folder, *folder.parents) if not one.exists()]):
+            missing.mkdir(mode=0o700, exist_ok=True)  # reports/ gets results of its own later
         rules.write_bytes(b"*\n")
     elif not rules.exists() or rules.read_bytes() != b"*\n":
         add_lines(rules, (f"/{pattern}".encode() for pattern in patterns))
+
+
+def with_backups(*names: str) -> list[str]:
+    """Return the patterns for these files and their backups, such as key.html and key.1.html."""
+    return [*names, *(name.replace(".", ".[0-9]*.") for name in names)]

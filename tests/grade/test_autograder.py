@@ -205,6 +205,7 @@ def test_gradescope_gets_a_secret_seed_for_each_assignment_and_no_zip_is_lost():
     assert write("2") != first
     assert Path("autograder.1.zip").read_text() == "my own"
     assert seed_in("autograder.4.zip") == first
+    assert write("1") == first
 
 
 @pytest.mark.usefixtures("no_wheel")

@@ -31,7 +31,8 @@ OURS = [
 ]
 PRIVATE = [
     "chapters/03_ring/grades.xlsx",
-    "chapters/03_ring/mydb_3.py",
+    "chapters/03_ring/key.html",
+    "chapters/03_ring/leeann_101_5001_mydb_3.py",
     "chapters/ann.py",
     "chapters/handed-in/Ann/ann.py",
     "docs/designs/mydb_1.py",
@@ -84,15 +85,29 @@ def test_git_takes_nothing_that_we_write_for_a_teacher_but_the_autograder_for_gi
             "grade --autograder github --chapter 1",
         ):
             assert CliRunner().invoke(main, command).exit_code == 0
-    Path("notes.md").touch()
+    for own in ("notes.md", "examples.html", "keynote.html", "classes.html"):
+        Path(own).touch()
     git(tmp_path, "init")
     assert sorted(git(tmp_path, "ls-files", "--others", "--exclude-standard")) == [
         ".github/kvlab/kvlab-1-py3-none-any.whl",
         ".github/kvlab/settings.json",
         ".github/workflows/kvlab.yml",
         ".gitignore",
+        "classes.html",
+        "examples.html",
+        "keynote.html",
         "notes.md",
     ]
+
+
+def test_other_users_can_read_no_key_and_no_seed(tmp_path, monkeypatch):
+    monkeypatch.setattr(autograder, "write_wheel", lambda folder: autograder.pack_wheel(folder, "1", {}))
+    monkeypatch.setattr(generate, "paper_templates", lambda _: [])
+    monkeypatch.chdir(tmp_path)
+    for command in ("exam 4 --out .", "exam 4 --out new/a", "grade --autograder gradescope --chapter 1"):
+        assert CliRunner().invoke(main, command).exit_code == 0
+    for name in ("exam.html", "key.html", "new", "autograder.zip"):
+        assert Path(name).stat().st_mode & 0o077 == 0, name
 
 
 @pytest.mark.processes
@@ -114,7 +129,7 @@ def test_folder_without_git_goes_by_the_rules_for_git(clone):
     put(clone, *PRIVATE, "docs/setup/quiz/key.html", "docs/setup/quiz/.gitignore")
     assert stray_in(clone) == sorted([*PRIVATE, "docs/setup/quiz/key.html"])
     put(clone, *(f"docs/{number}.csv" for number in range(20)))
-    assert stray_in(clone)[20:] == ["and 9 more"]
+    assert stray_in(clone)[20:] == ["and 10 more"]
     (clone / ".gitignore").unlink()
     with pytest.raises(UserError, match="lacks"):
         require_no_stray_files(clone)
