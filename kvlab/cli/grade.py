@@ -28,7 +28,6 @@ from kvlab.course.chapters import chapters
 from kvlab.course.exercise_interface import Exercise
 from kvlab.course.mydb.registry import LOAD, MYDB
 from kvlab.course.verdict import Check, Key
-from kvlab.course.workspace import free_name
 from kvlab.errors import KvlabError, UserError, listed
 from kvlab.grade import corrections
 from kvlab.grade.autograder import write_autograder
@@ -44,7 +43,7 @@ from kvlab.grade.question_sheets import sheets_of, with_questions
 from kvlab.grade.results_writer import Results
 from kvlab.grade.saved_games import Win, replay_all, wins_in
 from kvlab.grade.seed import FILE as SEED_FILE
-from kvlab.grade.seed import HOME_SEED, save_seed, secret_seed, seed_of
+from kvlab.grade.seed import HOME_SEED, save_seed, saved_seed, secret_seed
 from kvlab.grade.spreadsheet import Rows, as_table, read_rows
 from kvlab.grade.submissions import Submission
 from kvlab.grade.tracks import ALL_OF_MYDB
@@ -169,7 +168,7 @@ def grade_command(
         if gathered.listed is not None:
             say(f"{gathered.listed.understood}\n", err=as_json)
         wins = [win for one in gathered.submissions for win in wins_in(one, named)]
-        limits = Limits(seed or seed_of(out) or secret_seed(), limit_s, memory_mb)
+        limits = Limits(seed or saved_seed(out) or secret_seed(), limit_s, memory_mb)
         tell = (
             partial(print_json, gathered, wins) if as_json else start_table(gathered, are_named=bool(numbers))
         )
@@ -260,7 +259,7 @@ def _protect(files: Sequence[Path], out: Path) -> None:
 def _fallen(before: Rows, done: Sequence[Graded], numbers: Sequence[Key], last: Path) -> list[str]:
     """Name the grades that fell, and keep the last table: the next run wouldn't know them any more."""
     if fallen := list(table.fallen(before, done, numbers or [*chapters(), *MYDB])):
-        fallen.append(f"The last table is now {last.rename(free_name(last, '.csv'))}.")
+        fallen.append(f"The last table is now {back_up([last])[0]}.")
     return fallen
 
 

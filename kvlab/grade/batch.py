@@ -4,6 +4,7 @@ Invariant: only facts about the code are saved, under a name that changes with a
     can interrupt a run, and an accident of the machine is never a grade.
 """
 
+import ast
 import hashlib
 import re
 import sys
@@ -25,7 +26,7 @@ from kvlab.course.runner.job import CHALLENGE_LIMIT_S, MEMORY_MB, CheckOptions
 from kvlab.course.verdict import Check, Key, Verdict, decode_verdict
 from kvlab.errors import KvlabError, listed
 from kvlab.explain.counterexample import Counterexample
-from kvlab.grade.similarity import syntax_error
+from kvlab.grade.similarity import parsed, syntax_error
 from kvlab.grade.submissions import Submission
 from kvlab.system.cores import usable_cores
 from kvlab.system.files import write_atomically
@@ -33,9 +34,7 @@ from kvlab.usercode.load_file import NEW_BUILTINS, NEW_SYNTAX, NEWEST_PYTHON, de
 from kvlab.version import exact_version
 from kvlab.world.print_capture import Prints
 
-_SEED = re.compile(r" seed=\d+|(?<=\be)\d+\b")
-"""Where a run has its seed: in the first line, and in the last value of the fuzzer, such as e4711."""
-_NEW_CALL = re.compile(rf"(?<![\w.])({'|'.join(NEW_BUILTINS)})\(".encode())
+_SEED = re.compile(r" seed=\d+")
 
 
 class Limits(msgspec.Struct, frozen=True):
@@ -188,13 +187,29 @@ def _grade(text: bytes, chapter: Exercise, to: Path, limits: Limits) -> Verdict 
     if verdict.problem and sys.version_info < NEWEST_PYTHON and NEW_SYNTAX.search(syntax_error(text)):
         said = "this Python can't read line {}, but a newer one may. Grade with Python {}.{}"
         return replace(verdict, accident=said.format(verdict.problem.line, *NEWEST_PYTHON))
-    if not verdict.passed and sys.version_info < NEWEST_PYTHON and (call := _NEW_CALL.search(text)):
+    if not verdict.passed and sys.version_info < NEWEST_PYTHON and (name := _new_builtin_in(text)):
         said = "this Python has no builtin {}. Grade with Python {}.{}"
-        return replace(verdict, accident=said.format(call[1].decode(), *NEWEST_PYTHON))
+        return replace(verdict, accident=said.format(name, *NEWEST_PYTHON))
     if _no_grade(verdict):
         return verdict
     _save(verdict, to)
     return None
+
+
+def _new_builtin_in(text: bytes) -> str | None:
+    """Return one of the NEW_BUILTINS that this code uses, and doesn't define itself."""
+    if syntax_error(text):
+        return None
+    used, defined = set(), set()
+    for node in ast.walk(parsed(text)):
+        match node:
+            case ast.Name(name, ast.Load()):
+                used.add(name)
+            case ast.Name(name) | ast.arg(name) | ast.alias(name):
+                defined.add(name)
+            case ast.FunctionDef(name) | ast.ClassDef(name):
+                defined.add(name)
+    return next((name for name in NEW_BUILTINS if name in used - defined), None)
 
 
 def _save(verdict: Verdict, to: Path) -> None:

@@ -7,6 +7,7 @@ Each folder has its own, because a report shows the inputs that failed, and chap
 import re
 import secrets
 from pathlib import Path
+from typing import Annotated
 
 import msgspec
 
@@ -25,14 +26,14 @@ DIGITS = 12
 
 class SavedSeed(msgspec.Struct, frozen=True):
     format: int
-    seed: int
+    seed: Annotated[int, msgspec.Meta(ge=1)]
 
 
 def secret_seed() -> int:
     return secrets.SystemRandom().randrange(10 ** (DIGITS - 1), 10**DIGITS)
 
 
-def seed_of(out: Path) -> int | None:
+def saved_seed(out: Path) -> int | None:
     """Return the seed that this folder was graded with, or None if it has no results. Raises UserError."""
     path = out / FILE
     if not path.exists():

@@ -68,7 +68,7 @@ class Submission(msgspec.Struct):
     earlier: dict[Key, bytes] = {}
     """For a step of mydb: the file of the step before, if exactly one came with it. It needn't count."""
     late: list[Key] = []
-    """The exercises whose file came late. Of any late upload, also one without an exercise, `notes` tells."""
+    """The exercises whose file came late. `notes` names every late upload, also of other files."""
 
     @property
     def pieces(self) -> dict[Key, bytes]:

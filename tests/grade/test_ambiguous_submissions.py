@@ -443,6 +443,22 @@ def test_older_python_gives_no_zero_for_newer_syntax(grade, monkeypatch, line):
     assert points() == {"bo": "0"}
 
 
+@pytest.mark.parametrize(
+    ("text", "name"),
+    [
+        ("a = sentinel('a')", "sentinel"),
+        ("a = map(frozendict, b)", "frozendict"),
+        ("def sentinel(): ...\na = sentinel()", None),
+        ("class frozendict(dict): ...\na = frozendict()", None),
+        ("from unittest.mock import sentinel\na = sentinel.a", None),
+        ("sentinel = object()\na = sentinel  # frozendict()", None),
+        ("frozendict(", None),
+    ],
+)
+def test_only_a_builtin_that_the_file_lacks_asks_for_a_newer_python(text, name):
+    assert batch._new_builtin_in(text.encode()) == name  # noqa: SLF001
+
+
 @pytest.mark.long
 def test_student_with_one_ungraded_chapter_of_two_is_in_no_file_to_import(grade, monkeypatch):
     def check_piece(chapter, piece, _):

@@ -12,7 +12,7 @@ from kvlab.cli import main
 from kvlab.errors import UserError
 from kvlab.fuzz.plan import plan
 from kvlab.grade import batch
-from kvlab.grade.seed import seed_of
+from kvlab.grade.seed import saved_seed
 from kvlab.lab.defaults import default_config
 from tests.helpers.archives import AS_DATA
 from tests.helpers.fake_grading import checked, grade, rows
@@ -63,6 +63,8 @@ def test_given_seed_holds_from_then_on_and_the_one_before_is_kept(seed_for):
     [
         ("seed.json", '{"format": 2, "seed": 5}', "newer kvlab"),
         ("seed.json", "", "Give --seed"),
+        ("seed.json", '{"format": 1, "seed": 0}', "Give --seed"),
+        ("seed.json", '{"format": 1, "seed": -3}', "Give --seed"),
         ("verdicts/b.json", '{"seed":4711}', "seeds 1 and 4711"),
     ],
 )
@@ -71,14 +73,14 @@ def test_seed_is_never_guessed(name, text, said, tmp_path):
     (tmp_path / "verdicts/a.json").write_text('{"seed":1}')
     (tmp_path / name).write_text(text)
     with pytest.raises(UserError, match=said):
-        seed_of(tmp_path)
+        saved_seed(tmp_path)
 
 
 def test_old_table_without_verdicts_has_the_old_default(tmp_path):
     (tmp_path / "mine.json").write_text('{"seed":5}')
-    assert seed_of(tmp_path) is None
+    assert saved_seed(tmp_path) is None
     (tmp_path / "table.csv").touch()
-    assert seed_of(tmp_path) == 1
+    assert saved_seed(tmp_path) == 1
 
 
 @pytest.mark.parametrize(
@@ -100,7 +102,7 @@ def test_folder_of_each_release_has_the_seed_that_it_was_graded_with(archive, se
     with tarfile.open(RELEASED / f"{archive}.txz") as packed:
         packed.extractall(tmp_path, [one for one in packed if "reports" in one.name], **AS_DATA)
     (table,) = tmp_path.rglob("table.csv")
-    assert seed_of(table.parent) == seed
+    assert saved_seed(table.parent) == seed
 
 
 def test_another_chapter_in_the_folder_keeps_the_last_table_and_an_edited_class_page(grade):
