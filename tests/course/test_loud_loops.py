@@ -5,7 +5,7 @@ import pytest
 from kvlab.course.catalog import find_exercise
 from kvlab.course.engine import step_budget
 from kvlab.course.engine.loop_muter import LOUD_WRITES
-from kvlab.course.engine.run_checks import PartRunner
+from kvlab.course.engine.run_checks import PartRunner, run_checks
 from kvlab.course.verdict import CheckOutcome
 from kvlab.explain.text.report import print_rows
 from kvlab.world.print_capture import MUTE
@@ -93,6 +93,14 @@ def test_loop_that_ends_passes_with_all_its_lines_counted(tmp_path, condition, l
     assert result.printed.lines[-1].text == "3000"
     assert (result.printed.dropped + len(result.printed.lines)) % 3000 == 0
     assert not result.printed.uncounted
+
+
+def test_part_runs_only_once_for_a_debugger(tmp_path, monkeypatch):
+    (file := tmp_path / "loud.py").write_text(DESIGN.format(condition="turn < 3000", line="print(turn)"))
+    exercise, attempts, attempt = find_exercise("mydb-1"), [], PartRunner._attempt  # noqa: SLF001
+    monkeypatch.setattr(PartRunner, "_attempt", lambda *given: attempts.append(given[1]) or attempt(*given))
+    next(run_checks(exercise, file, shrinks=False, mutes_loops=False))
+    assert len(attempts) == len(set(attempts)) > 0
 
 
 def test_loop_that_an_error_in_its_print_ends_passes(tmp_path):

@@ -51,11 +51,13 @@ def run_checks(
     only: Collection[str] | None = None,
     shrinks: bool = True,
     previous_text: str = "",
+    mutes_loops: bool = True,
 ) -> Iterator[Check]:
     """Load the design in the file `piece`, and return an iterator that runs each check and yields its result.
 
     `only` names the checks to run (None: all). With `shrinks`, a failure is minimized and traced to lines.
     `previous_text` is the file at the start of the exercise. Reports suspect changed lines first.
+    With `mutes_loops`, a part that prints a lot may run twice, so a debugger turns it off.
     Raises PieceError at once if the file has no valid node, and UserError for an unknown file or check.
     """
     names = [spec.name for spec in suite.checks]
@@ -63,6 +65,7 @@ def run_checks(
         if name not in names:
             raise UserError(f"there is no check {name}. The checks are {', '.join(names)}")
     runner = PartRunner(suite, piece, seed, previous_text)
+    runner.mutes_loops = mutes_loops
     specs = [spec for spec in suite.checks if only is None or spec.name in only]
     return (runner.run_check(spec, shrinks=shrinks) for spec in specs)
 
@@ -75,6 +78,8 @@ class _FailedPart(NamedTuple):
 
 class PartRunner:
     """Runs parts on one file. Each result has the name of its check, and its own rule."""
+
+    mutes_loops = True
 
     def __init__(
         self, suite: CheckSuite, piece: Path, seed: int, previous_text: str = "", passing_text: str = ""
@@ -112,7 +117,7 @@ class PartRunner:
     def run(self, part: Part) -> Check:
         """Run one part of a check, and return its result. `explained` can then shrink and trace a failure."""
         began = time.perf_counter()
-        check_run, failure = self._attempt(part, LoopMuter())
+        check_run, failure = self._attempt(part, LoopMuter(is_enabled=self.mutes_loops))
         if METER.muter.was_wrong(was_endless=METER.error is not None):
             check_run, failure = self._attempt(part, LoopMuter(is_enabled=False))
         result = Check(

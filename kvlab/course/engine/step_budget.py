@@ -64,7 +64,8 @@ class Meter:
         self._pulse: Callable[[], object] = lambda: None
         self.growth = self.new_growth_meter()
         """That of the cluster in which a node has started last."""
-        self.muter = LoopMuter()
+        self.muter = LoopMuter(is_enabled=False)
+        """Only a caller that asks it afterward whether it `was_wrong` may give us an enabled one."""
         self.begin("", 0)
 
     def begin(self, file: str, steps: int) -> None:
@@ -128,7 +129,7 @@ class Meter:
             error = PieceFailed(self._file, line_in(self._file), said)
             self.error = self.error or error
             raise error
-        self.muter.look(self._waits, self._stretch, self.left - self._ends_at)
+        self.muter.update(self._waits, self._stretch, self.left - self._ends_at)
         self._pulse()
         self._batch[:] = [True] * self._batch_size
         raise StopIteration

@@ -84,6 +84,6 @@ def _debug_checks(exercise: DesignExercise, piece: Path, seed: int, names: Seque
         f"Running {names[0] if len(names) == 1 else 'the checks'} again, to stop at each breakpoint()."
     )
     with design_breakpoints(debugger.stop_at_breakpoint):
-        for _ in run_checks(exercise, piece, seed, only=names, shrinks=False):
+        for _ in run_checks(exercise, piece, seed, only=names, shrinks=False, mutes_loops=False):
             pass
     debugger.say("The run has ended." if debugger.has_stopped else "Your code has reached no breakpoint().")
