@@ -192,7 +192,7 @@ class Windows(System):
     @override
     @contextmanager
     def ctrl_c_held_back(self) -> Iterator[None]:
-        """A child in a group of its own gets no Ctrl-C. `multiprocessing` has no option for that.
+        """Start each child in a group of its own, which gets no Ctrl-C. `multiprocessing` can't do that.
 
         A child would also inherit `SetConsoleCtrlHandler(NULL, TRUE)`, but that discards our own Ctrl-C.
         """

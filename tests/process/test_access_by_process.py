@@ -1,6 +1,7 @@
 """Where the kernel names no user, as on Windows and macOS, a node looks for the caller's process."""
 
 import asyncio
+import os
 import shutil
 import socket
 from subprocess import PIPE
@@ -67,6 +68,20 @@ def test_owner_is_served_with_all_that_it_sent_during_the_search(system, run, ho
 
     assert run(with_server(client)) == sent
     assert psutil_tells()
+
+
+@pytest.mark.long
+def test_caller_is_refused_if_the_search_fails(system, monkeypatch, caplog):
+    monkeypatch.setattr(socket_process, "may_be_own_user", lambda *_: os.close(-1))
+
+    async def client(port):
+        reader, writer = await asyncio.open_connection("127.0.0.1", port)
+        heard = await reader.read()
+        writer.close()
+        return heard
+
+    assert asyncio.run(with_server(client)) == b"-DENIED\r\n"
+    assert "Bad file descriptor" in caplog.text
 
 
 @pytest.mark.processes

@@ -103,7 +103,7 @@ class LabServer(Server):
         for port in [self.port] if self.port else range(FIRST_PORT, 65536):
             self.port = port
             try:
-                return await listen(make, port, refusal=other_user(), needs_token=True)
+                return await listen(make, port, refusal=other_user(), has_own_auth=True)
             except OSError as error:
                 if error.errno != errno.EADDRINUSE:
                     raise

@@ -26,17 +26,17 @@ async def listen(
     at: int | socket.socket,
     refusal: bytes = b"",
     *,
-    needs_token: bool = False,
+    has_own_auth: bool = False,
 ) -> asyncio.Server:
     """Serve on this socket or port (0: any free one). Other users get `refusal`, and nothing else.
 
-    `needs_token`: the protocol itself keeps other users out, so it needs no slow search for the caller.
+    `has_own_auth`: the protocol itself keeps other users out, so it needs no slow search for the caller.
     """
     serves = make
     if kernel_tells():
         serves = partial(Entrance, make, refusal, set())
-    elif not needs_token:
-        serves = partial(SlowEntrance, make, refusal, set())
+    elif not has_own_auth:
+        serves = partial(ProcessLookupEntrance, make, refusal, set())
     opened = at if isinstance(at, socket.socket) else open_port(at)
     return await asyncio.get_running_loop().create_server(serves, sock=opened)
 
@@ -74,7 +74,7 @@ class Entrance(asyncio.Protocol):
         self._refused.discard(self._transport)
 
 
-class SlowEntrance(Entrance):
+class ProcessLookupEntrance(Entrance):
     """Search for the caller's process in a thread, so the node goes on meanwhile. The connection waits."""
 
     _received = b""
@@ -92,8 +92,9 @@ class SlowEntrance(Entrance):
     def _decide(self, may_enter: asyncio.Future[bool]) -> None:
         if self._transport.is_closing():
             return
-        if not may_enter.result():
+        if may_enter.exception() or not may_enter.result():
             self._refuse()
+            may_enter.result()  # an error of the search goes to the log
             return
         self._transport.resume_reading()
         self._admit()

@@ -63,7 +63,7 @@ class Peers:
     async def listen(self, receive: Receive) -> None:
         """Accept peers, and pass on their messages."""
         self._receive = receive
-        await listen(lambda: FrameConnection(self._on_frame, self._on_lost), self._opened, needs_token=True)
+        await listen(lambda: FrameConnection(self._on_frame, self._on_lost), self._opened, has_own_auth=True)
 
     def set_ports(self, ports: dict[NodeId, int]) -> None:
         """Set where the peers listen. Close connections to their old ports."""
