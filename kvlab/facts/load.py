@@ -111,7 +111,8 @@ class LoadFigures(msgspec.Struct, frozen=True, dict=True):
     def waiting(self) -> int:
         """How many more requests have arrived than ended. They count as not served.
 
-        It's 0 for as many as a healthy store has in flight, but at most for a tenth of all, or a few.
+        A healthy store also has some in flight, so a small difference is 0. At 400 requests a second, that's
+        up to 40 (those of IN_FLIGHT_MS), but only 10 in a quarter of a second (a tenth of all).
         """
         piled_up = self.offered - self.ended
         usual = max(IN_FLIGHT_FEW, min(self._usually_in_flight, self.offered / 10))

@@ -96,7 +96,7 @@ def none_in_flight(heartbeats: int, *, simulated: bool) -> str:
     return f"{none}. Without delays, a message takes {'3 ms at most' if simulated else 'about 1 ms'}."
 
 
-def latencies(ended: Latencies) -> str:
+def latency_summary(ended: Latencies) -> str:
     """Say how long these operations took, or "" if there are none. ✗ is one that wasn't served."""
     times = ended.percentile_ms(0.5), ended.percentile_ms(0.99)
     half, most = ("✗" if ms is None else short_ms(ms) for ms in times)

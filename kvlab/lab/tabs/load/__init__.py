@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from kvlab.lab.captions.tabs import latencies
+from kvlab.lab.captions.tabs import latency_summary
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import fit
 from kvlab.lab.drawing.theme import BAD, DIM, GOOD
@@ -51,6 +51,5 @@ def _last_second(canvas: Canvas, view: View) -> None:
     for name, color in (("ok", GOOD), ("failed", BAD), ("unknown", BAD)):
         count = sum(getattr(quarter, name) for quarter in last)
         x = canvas.put(x, 0, f"{count} {name}  ", color if count else DIM, bold=count > 0)
-    canvas.put(
-        x, 0, fit(latencies(merge_latencies(quarter.latencies for quarter in last)), canvas.width - x - 1)
-    )
+    summary = latency_summary(merge_latencies(quarter.latencies for quarter in last))
+    canvas.put(x, 0, fit(summary, canvas.width - x - 1))

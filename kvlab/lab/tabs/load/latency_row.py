@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 
-from kvlab.lab.captions.tabs import latencies
+from kvlab.lab.captions.tabs import latency_summary
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.theme import ACCENT, BAD, DIM, GOOD
 from kvlab.lab.tabs.load.plots import spark
@@ -28,7 +28,7 @@ def latency(canvas: Canvas, view: View) -> None:
     counted = Latencies()
     for op in ended:
         counted.add(op.took_ms, is_served=op.outcome == "ok", digits=DIGITS)
-    x = canvas.put(x, 0, f"{latencies(counted)} ", DIM)
+    x = canvas.put(x, 0, f"{latency_summary(counted)} ", DIM)
     drawn = ended[-max(1, canvas.width - x - 1) :]
     low = min(times[-len(drawn) :])
     top = math.log(max(SPAN_MIN, max(times[-len(drawn) :]) / low))
