@@ -40,6 +40,15 @@ PRIVATE = [
     "docs/grades.csv",
     "kvlab/submissions/ann.py",
 ]
+MISPLACED = [
+    "chapters/03_ring/ann.py",
+    "chapters/03_ring/class.txt",
+    "chapters/03_ring/handins/Ann/ring.py",
+    "chapters/projects/leeann_101_5001_too_big.py",
+    "docs/assets/key.html",
+    "docs/assets/key.pdf",
+]
+"""Only the rules for git know these. They stop each build for students."""
 CACHES = ["chapters/cases/.ruff_cache/x.py", "docs/.DS_Store", "kvlab/__pycache__/x.pyc"]
 
 
@@ -112,6 +121,7 @@ def test_other_users_can_read_no_key_and_no_seed(tmp_path, monkeypatch):
 
 @pytest.mark.processes
 def test_clone_adds_only_the_book_and_builds_only_what_git_tracks(clone):
+    put(clone, *MISPLACED, "tests/gradebook.csv")
     put(clone, *PRIVATE, "gradebook.csv", "hw3/Ann/ring.py", "students.txt", "huge.toml", ".gitlab-ci.yml")
     git(clone, "init")
     git(clone, "add", "-A")
@@ -119,7 +129,7 @@ def test_clone_adds_only_the_book_and_builds_only_what_git_tracks(clone):
     assert set(git(clone, "ls-files")) == {*OURS, *others}
     put(clone, "docs/midterm.md")
     (clone / "docs/link").symlink_to(clone / "hw3")
-    assert stray_in(clone) == sorted([*PRIVATE, "docs/link", "docs/midterm.md"])
+    assert stray_in(clone) == sorted([*PRIVATE, *MISPLACED, "docs/link", "docs/midterm.md"])
     git(clone, "add", "--force", "chapters", "docs", "kvlab")
     require_no_stray_files(clone)
 
