@@ -19,7 +19,7 @@ from kvlab import __version__
 from kvlab.course.exercise_interface import Exercise
 from kvlab.course.workspace import free_name
 from kvlab.design.examples import example
-from kvlab.errors import UserError
+from kvlab.errors import UserError, listed
 from kvlab.grade.one_submission import Settings
 from kvlab.grade.private_folder import make_private
 from kvlab.grade.seed import HOME_SEED, secret_seed
@@ -104,7 +104,7 @@ def write_autograder(
     files = {name: file.read_bytes() for one in chapters for name, file in one.definition_files.items()}
     settings = Settings(service, tuple(one.key for one in chapters), HOME_SEED, has_cap, challenge)
     if service == "github":
-        return _for_github(files | {_SETTINGS: msgspec.json.encode(settings)}, out)
+        return _for_github(files | {_SETTINGS: msgspec.json.encode(settings)}, chapters, out)
     settings = replace(settings, seed=seed or _earlier_seed(out, settings) or secret_seed())
     backups = _for_gradescope(files | {_SETTINGS: msgspec.json.encode(settings)}, out)
     leaderboard = " Turn on the leaderboard there too." if challenge else ""
@@ -149,7 +149,7 @@ def _for_gradescope(files: Mapping[str, bytes], out: Path) -> list[Path]:
     return backups
 
 
-def _for_github(files: Mapping[str, bytes], out: Path) -> str:
+def _for_github(files: Mapping[str, bytes], chapters: Sequence[Exercise], out: Path) -> str:
     workflow = out / ".github" / "workflows" / "kvlab.yml"
     if workflow.exists() and "kvlab grade --autograder" not in workflow.read_text(encoding="utf-8"):
         raise UserError(f"{workflow} isn't from kvlab. Remove it, or choose another --out")
@@ -167,8 +167,9 @@ def _for_github(files: Mapping[str, bytes], out: Path) -> str:
         backups.append(workflow.rename(free_name(workflow)))  # GitHub would run a second .yml
     workflow.write_text(text, encoding="utf-8")
     return (
-        f"{workflow} checks each push. Commit {workflow.parents[1]} to your students' template repository. "
-        f"To push it over HTTPS, your token needs the scope `workflow`. {backup_note(backups)}"
+        f"At each push, {workflow} now checks only {listed([one.label for one in chapters])}. Commit "
+        f"{workflow.parents[1]} to your students' template repository. To push it over HTTPS, your token "
+        f"needs the scope `workflow`. {backup_note(backups)}"
     ).rstrip()
 
 

@@ -219,6 +219,7 @@ def test_github_has_seed_1_and_an_edited_workflow_is_kept():
     assert "kvlab.1.bak" in grade("--autograder", "github", "--chapter", "1").output
     found = {path.name: path.read_text() for path in workflow.parent.iterdir()}
     assert found == {"kvlab.yml": ours, "kvlab.1.bak": f"{ours}      - run: ruff check\n"}
+    assert "only mydb-2." in " ".join(grade("--autograder", "github", "--chapter", "mydb-2").output.split())
 
 
 def test_student_hears_if_the_grader_has_failed(tmp_path: Path, monkeypatch) -> None:

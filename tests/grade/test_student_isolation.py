@@ -109,7 +109,7 @@ def test_each_student_gets_their_own_report(graded: Path) -> None:
 
 @pytest.mark.processes
 def test_only_a_report_with_examples_says_that_they_fail(graded: Path) -> None:
-    examples = "We graded with other random inputs"
+    examples = "only shows with other random inputs"
     assert examples in (graded / "feedback" / "cid.txt").read_text(encoding="utf-8")
     assert examples not in (graded / "feedback" / "eve.txt").read_text(encoding="utf-8")
 

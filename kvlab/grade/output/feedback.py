@@ -148,10 +148,9 @@ def _text(submission: Submission, verdicts: Sequence[Verdict], named: Sequence[E
         yield f"To go on, type `kvlab check {of.key}`{site}."
         if of.hints:
             yield f"`kvlab hint {of.key}` gives you a tip{site and ', and so does the site'}."
+        yield "Do all checks pass for you? Then make sure that you handed in the same file."
         if failed.problem is None and failed.seed != 1 and not submission.is_starter(of):
-            yield "Do all checks pass for you? We graded with other random inputs, and those show a bug."
-        else:
-            yield "Do all checks pass for you? Then make sure that you handed in the same file."
+            yield "If you did, its bug only shows with other random inputs, like those that we graded with."
         yield ""
 
 
