@@ -76,10 +76,12 @@ def read_source(path: Path) -> bytes:
     except OSError as error:
         raise UserError(f"can't read {path}: {error.strerror}. It should be a .scenario file") from None
     recorded = data.startswith(RECORDING_BEGINS)
-    if recorded or b"\0" in data:
+    if recorded or b"\0" in data or path.suffix == ".py":
         what = "not a scenario: it contains a NUL byte"
         if recorded:
             what = "a recording of a run (kvlab replay shows it), not a scenario"
+        elif path.suffix == ".py":
+            what = "Python (kvlab lab opens a design), not a scenario"
         raise UserError(
             f"{path} is {what}. A scenario is a text with one command per line. It begins with a line "
             "such as `cluster stage=4`"

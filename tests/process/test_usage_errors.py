@@ -27,7 +27,10 @@ MISTAKES = [
     ("lab 4 --nodes 99", "`kvlab lab 4 --nodes 99 --world sim`"),
     ("lab 4", "the lab needs a terminal"),
     ("up x", "there is no file x. A stage is a number from 1 to 10, or a file"),
-    ("check store.py", "which chapter? Type its number, such as `kvlab check 4`"),
+    (
+        "check store.py",
+        "which chapter? Type its number, such as `kvlab check 4`. To name a file, add --piece",
+    ),
     ("up", "which stage? Type its number, such as `kvlab up 4`"),
     ("measure", "which chapter? Type its number, such as `kvlab measure 4`"),
     ("up 4 --nodes 0", "must be 3 to 100, not 0"),

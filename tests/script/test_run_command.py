@@ -82,6 +82,12 @@ def test_only_ten_mistakes_are_shown_and_the_rest_counted(scenario: Path) -> Non
     assert "Fix 300 lines of" in result.stderr
 
 
+def test_design_is_not_read_as_a_scenario(tmp_path: Path) -> None:
+    (file := tmp_path / "mydb_1.py").write_text("import kvlab\n")
+    result = kvlab_run(file)
+    assert (result.exit_code, "is Python" in " ".join(result.stderr.split())) == (2, True)
+
+
 @pytest.mark.parametrize(
     ("data", "what"),
     [

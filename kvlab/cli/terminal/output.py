@@ -68,6 +68,8 @@ def wrapped_error(error: click.ClickException | KvlabError | OSError) -> click.C
         what = error.param.human_readable_name.strip("[]").lower()
         if what in ("stage", "chapter"):
             said = f"which {what}? Type its number, such as `kvlab {error.ctx.info_name} 4`"
+            if any("--piece" in option.opts for option in error.ctx.command.params):
+                said += ". To name a file, add --piece FILE"
     text = sentences(before + said, width(sys.stderr)).removeprefix(before)
     if isinstance(error, click.UsageError):
         return click.UsageError(text, error.ctx)
