@@ -27,6 +27,7 @@ from kvlab.explain.recording.value_snapshots import (
 )
 from kvlab.explain.text.times import time_of_day
 from kvlab.text.cells import without_controls
+from kvlab.trace.events import PREVIEW
 
 ROOM = 36
 """Characters for a value."""
@@ -111,10 +112,16 @@ def hides_a_difference(values: Iterable[Any]) -> bool:
 
 def spelled(values: Sequence[bytes]) -> str:
     """Say what a client has found: "nothing", "'milk'", or "'milk' and 'eggs'"."""
-    named = [short(text_of(value)) for value in values[:SIBLINGS_MAX]]
+    named = [_stored_value(value) for value in values[:SIBLINGS_MAX]]
     if len(values) > SIBLINGS_MAX:
         named.append(f"{len(values) - SIBLINGS_MAX} more")
     return listed(named) if named else "nothing"
+
+
+def _stored_value(value: bytes) -> str:
+    """Write a value for a sentence. An event has only its first PREVIEW bytes, so it may be longer."""
+    text = short(text_of(value))
+    return f"{text.removesuffix(')')} or more)" if len(value) == PREVIEW else text
 
 
 def name_of(variable: Variable) -> str:

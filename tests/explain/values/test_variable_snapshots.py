@@ -9,7 +9,8 @@ import pytest
 from kvlab.design.disk.serialize import MODULE
 from kvlab.explain.recording.steps import Assignment, Variable
 from kvlab.explain.recording.value_snapshots import MISSING, PARTS_MAX, contains, copied, copy_of, smaller
-from kvlab.explain.text.words import arguments, as_python, name_of, short
+from kvlab.explain.text.words import arguments, as_python, name_of, short, spelled
+from kvlab.trace.events import preview
 from kvlab.world.sim import START_MS
 
 
@@ -214,3 +215,16 @@ def test_only_numbers_and_tuples_that_begin_with_one_are_smaller():
 )
 def test_a_change_removes_a_key_with_its_row_or_from_a_container(variable, old, new, removes):
     assert Assignment(None, variable, old, new).removes("cart") is removes
+
+
+@pytest.mark.parametrize(
+    ("value", "length"),
+    [
+        ("x" * 199, "199 characters"),
+        ("x" * 3000, "200 characters or more"),
+        ("ä" * 3000, "100 characters or more"),
+    ],
+    ids=["whole", "cut", "two bytes each"],
+)
+def test_value_that_an_event_has_cut_gets_no_exact_length(value, length):
+    assert spelled(preview([value.encode()])).endswith(f"...' ({length})")
