@@ -45,6 +45,14 @@ def pytest_collection_finish() -> None:
     gc.freeze()
 
 
+@pytest.fixture(scope="module", autouse=True)
+def _freeze_survivors() -> Iterator[None]:
+    """Do the same with what a file's tests have left in caches. Late in a run, one search took seconds."""
+    yield
+    gc.collect()
+    gc.freeze()
+
+
 @pytest.fixture(scope="session", autouse=True)
 def _session(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """Return pytest's folder. It gets the bookmarks, and what tests leave behind, such as nodes' logs."""
