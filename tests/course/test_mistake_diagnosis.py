@@ -37,6 +37,7 @@ def failure_with(tmp_path):
     return changed
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     ("number", "code", "call", "check"),
     [
@@ -78,6 +79,7 @@ LIVING = "others = [n for n in self.membership.others() if self.membership.belie
 TURNS, ZONES = "round_gives_each_node_its_turn", "stand_in_prefers_a_zone_without_a_copy"
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     ("number", "old", "new", "check", "tip"),
     [
@@ -105,6 +107,7 @@ def test_list_is_blamed_only_if_all_else_is_right():
     assert not of_another_kind([1], (1, 2))
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     ("number", "old", "new", "check", "opens"),
     [

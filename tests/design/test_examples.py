@@ -79,6 +79,7 @@ def test_new_refuses_and_changes_no_file(file, said):
     assert [path.read_text(encoding="utf-8") for path in Path().iterdir()] == ["my work"]
 
 
+@pytest.mark.corpus
 @pytest.mark.parametrize("name", ["abd", "chain"])
 @pytest.mark.long
 def test_right_example_survives_a_seed(name):

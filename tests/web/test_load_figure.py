@@ -92,6 +92,7 @@ def test_figure_measures_what_a_load_of_the_python_api_does():
     assert frame.p99_ms == pytest.approx(figures.p99_ms, rel=0.2)
 
 
+@pytest.mark.corpus
 def test_chapter_1_quotes_how_latency_bends_and_throughput_falls():
     half, nearly, beyond = (result("more_customers", f"{rate}/s") for rate in (100, 180, 250))
     assert f"p99 is {ms(half.p99_ms)} at 100 requests a second, and {ms(nearly.p99_ms)} at 180" in lesson(1)
@@ -101,6 +102,7 @@ def test_chapter_1_quotes_how_latency_bends_and_throughput_falls():
     assert [server.queued for server in result("more_customers", "50/s").servers] == [0]
 
 
+@pytest.mark.corpus
 def test_chapter_3_quotes_what_more_servers_serve():
     one, three, four, six = (result("more_servers", nodes) for nodes in "1346")
     assert one.served == 0
@@ -109,6 +111,7 @@ def test_chapter_3_quotes_what_more_servers_serve():
     assert six.served_share == 1
 
 
+@pytest.mark.corpus
 def test_chapter_3_quotes_what_a_hot_key_does_to_eight_servers():
     hot = result("more_servers", "8", is_on=True)
     share = LOADS["more_servers"].switch.hot
@@ -120,6 +123,7 @@ def test_chapter_3_quotes_what_a_hot_key_does_to_eight_servers():
     assert "for one key" in hot.said
 
 
+@pytest.mark.corpus
 def test_chapter_5_quotes_what_each_quorum_costs():
     one, two, three = (result("cost_of_waiting", need) for need in "123")
     slow_two, slow_three = (result("cost_of_waiting", need, is_on=True) for need in "23")
@@ -130,6 +134,7 @@ def test_chapter_5_quotes_what_each_quorum_costs():
     assert round(slow_two.p99_ms / two.p99_ms) == 2
 
 
+@pytest.mark.corpus
 def test_chapter_9_needs_more_than_five_servers():
     shares = [
         result("fifty_servers", store).served_share for store in ("hash map", "5 servers", "50 servers")

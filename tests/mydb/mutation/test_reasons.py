@@ -353,6 +353,7 @@ def test_replay_with_another_answer_is_not_compared(tmp_path):
 
 
 @pytest.mark.sweep
+@pytest.mark.corpus
 @pytest.mark.parametrize(
     "situation",
     sample([one for one in SITUATIONS if one.chapter < 7], one_in=15),

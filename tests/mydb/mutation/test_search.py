@@ -150,6 +150,7 @@ def test_only_passed_milestones_and_lines_that_are_new_for_this_reader_are_asked
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize("seed", "123")
 def test_question_about_a_given_milestone_has_a_change_that_does_harm(seed):
     (one,) = about(1, seed=seed, about=("counts_a_read_as_a_use",)).questions

@@ -60,6 +60,7 @@ def test_our_file_has_a_question_about_each_pitfall(step, number):
 
 
 @pytest.mark.long
+@pytest.mark.corpus
 @pytest.mark.parametrize("seed", "12")
 def test_change_that_the_first_milestones_miss_comes_first(seed):
     (text,) = [after for name, _, after in steps_of("list_of_names") if name == "keeps_a_replaced_value_away"]

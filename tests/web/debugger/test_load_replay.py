@@ -18,6 +18,11 @@ def worker(tmp_path):
     return DesignWorker(tmp_path)
 
 
+@pytest.fixture(scope="module")
+def collapse(tmp_path_factory):
+    return DesignWorker(tmp_path_factory.mktemp("page")).ask("bad_day", STEP, CHAPTER_9)["run"]
+
+
 def crashing(reads):
     return f"""{CHAPTER_9}
     reads = 0
@@ -34,11 +39,10 @@ def rates(intervals):
     return [(one["offered"], one["served"]) for one in intervals]
 
 
-def test_bad_day_is_replayed_with_the_numbers_of_its_chart(worker):
-    run = worker.ask("bad_day", STEP, CHAPTER_9)["run"]
-    assert (run["diagram"], run["listing"]) == (None, [])
-    charted = rates(run["load"]["profile"]["intervals"])
-    frames = worker.ask("replay_load", STEP, CHAPTER_9, scenario=run["load"]["scenario"])["frames"]
+def test_bad_day_is_replayed_with_the_numbers_of_its_chart(worker, collapse):
+    assert (collapse["diagram"], collapse["listing"]) == (None, [])
+    charted = rates(collapse["load"]["profile"]["intervals"])
+    frames = worker.ask("replay_load", STEP, CHAPTER_9, scenario=collapse["load"]["scenario"])["frames"]
     assert rates(frames)[: len(charted)] == charted
     assert "retries a second" in frames[len(charted) - 1]["said"]
 
@@ -70,8 +74,8 @@ def test_crash_under_load_shows_its_line_and_offers_no_longer_record(worker):
     assert (bool(run["steps"]), run["can_record_more"], run["load"]) == (True, False, None)
 
 
-def test_replay_ends_before_a_crash(worker):
-    scenario = worker.ask("bad_day", STEP, CHAPTER_9)["run"]["load"]["scenario"]
+def test_replay_ends_before_a_crash(worker, collapse):
+    scenario = collapse["load"]["scenario"]
     replay = worker.ask("replay_load", STEP, crashing(reads=40), scenario=scenario)
     assert 0 < replay["frames"][-1]["seconds"] < 1.5
     assert "ZeroDivisionError" in replay["problem"]
