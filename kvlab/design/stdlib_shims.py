@@ -33,7 +33,7 @@ from kvlab.design.event_loop import NOT_OFFERED, NodeLoop
 from kvlab.design.tasks import Tasks
 from kvlab.usercode.loop_guard import Endless
 
-_FILES = "Nodes share no files. Use self.disk"
+_FILES = "Nodes share no files. Use self.disk, or print for a log"
 _THREADS = "It would outlive a kill of the node. Use self.spawn"
 _CHANCE = "Its numbers don't follow the seed. Use self.random"
 REFUSED = {

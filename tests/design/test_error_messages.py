@@ -42,6 +42,8 @@ def said_about(path):
         (f"{PUT}self.disk = {{}}  # <", "would be lost in a restart"),
         (f"{PUT}self.disk.term = 1  # <", "Write self.disk['term'] = "),
         (f"{PUT}self.store[key] = (1, value)  # <", "Use self.disk for that"),
+        (f"{PUT}self.store[key] = t'milk'  # <", "write f in place of t"),
+        (f"{PUT}open('log.txt', 'w')  # <", "or print for a log"),
         (f"{PUT}self.store[key] = None  # <", "self.store.pop(key, None)"),
         (f"{PUT}self.disk[float('nan')] = value  # <", "no key would be equal to it"),
         (f"{PUT}self.disk.log.append((key, [len]))  # <", "len can't travel or be saved"),

@@ -10,6 +10,7 @@ from __future__ import annotations
 from ast import literal_eval
 from collections.abc import Callable, Hashable, ItemsView, Iterable, Iterator, KeysView, Sequence, ValuesView
 from functools import lru_cache
+from string.templatelib import Template
 from typing import Any, Self, TypeVar
 
 from kvlab.copies import Item, Key, Siblings
@@ -142,6 +143,8 @@ class Values(_SavedDict):
                 how = "Use self.disk for that"
                 if text is None:
                     how = "To delete a key, use self.store.pop(key, None)"
+                elif isinstance(text, Template):
+                    how = "To get a str, write f in place of t before the quote"
                 elif self._has_siblings and isinstance(text, list | set):
                     how = "Siblings go into a tuple, such as self.store[key] = ('milk', 'eggs')"
                 raise TypeError(
