@@ -52,14 +52,14 @@ class Operation(msgspec.Struct, frozen=True):
     """What a write's client had seen: the values that it replaces. None: it replaces everything before it."""
 
     def __str__(self) -> str:
-        value = f" {brief_word(self.value)}" if self.value is not None else ""
-        what = f"{self.verb} {brief_word(self.key)}{value} via {self.session}"
+        value = f" {abbreviate(self.value)}" if self.value is not None else ""
+        what = f"{self.verb} {abbreviate(self.key)}{value} via {self.session}"
         outcome = str(self.outcome)
         if self.kind == "cas":
-            what += f" if {brief_list(self.expected)}"
+            what += f" if {abbreviate_list(self.expected)}"
             outcome = outcome if self.is_write else "failed: the value was another one"
         elif self.kind == "get" and self.outcome is Outcome.OK:
-            what += f" = {brief_list(self.found)}"
+            what += f" = {abbreviate_list(self.found)}"
         return f"{self.start_ms:8.0f} to {self.end_ms:.0f} ms  {what}  {outcome}"
 
     @property
@@ -186,7 +186,7 @@ def in_words(values: Sequence[bytes]) -> str:
     return " and ".join(_first_words(values)) or "nothing"
 
 
-def brief_list(values: Sequence[bytes]) -> str:
+def abbreviate_list(values: Sequence[bytes]) -> str:
     """Write values as a scenario does: `milk`, `milk bread`, `missing`."""
     return " ".join(_first_words(values, more="and {} more")) or "missing"
 
@@ -197,11 +197,11 @@ def _first_words(values: Sequence[bytes], more: str = "{} more") -> list[str]:
     for value in values:
         if len(" ".join(words)) > VALUES_ROOM:
             return [*words, more.format(len(values) - len(words))]
-        words.append(brief_word(value))
+        words.append(abbreviate(value))
     return words
 
 
-def brief_word(data: bytes) -> str:
+def abbreviate(data: bytes) -> str:
     """Write a key or a value. A long one gets a checksum, so two that begin alike still look different."""
     word = quoted(data)
     if len(word) <= WORD_MAX:

@@ -6,7 +6,7 @@ import math
 import operator
 from collections.abc import Callable, Sequence
 
-from kvlab.check.history import brief_list
+from kvlab.check.history import abbreviate_list
 from kvlab.errors import NoSuchReplica, OperationError, Outcome, UserError
 from kvlab.script import conditions
 from kvlab.script.client import Client
@@ -64,7 +64,7 @@ async def _find(client: Client, condition: conditions.Condition) -> Finding:
             result = await client.operate(Get(key))
             if result.outcome is not Outcome.OK:
                 return Finding(False, f"the read via {result.via} ended as {_ended(result)}")
-            return _counted(op, len(result.values), count, f"({brief_list(result.values)})")
+            return _counted(op, len(result.values), count, f"({abbreviate_list(result.values)})")
         case conditions.Sees(node, other, op, belief):
             observer, observed = await resolve(node), await resolve(other)
             seen = await world.belief(observer, observed)
@@ -132,7 +132,7 @@ def _counted(op: str, found: int, wanted: int, what: str) -> Finding:
 
 def _same_values(op: str, wanted: Sequence[bytes], found: Sequence[bytes], where: str) -> Finding:
     """Compare the values as sets, because siblings have no order."""
-    return Finding((set(wanted) == set(found)) is (op == "="), f"{brief_list(found)}{where}")
+    return Finding((set(wanted) == set(found)) is (op == "="), f"{abbreviate_list(found)}{where}")
 
 
 def _ended(result: Result) -> str:

@@ -4,7 +4,7 @@ import pytest
 
 from kvlab.check.convergence import convergence
 from kvlab.check.durability import no_lost_writes
-from kvlab.check.history import Operation, Verdict, brief_list, in_words
+from kvlab.check.history import Operation, Verdict, abbreviate_list, in_words
 from kvlab.check.linearizability import linearizable
 from kvlab.check.sessions import read_your_writes
 from kvlab.check.siblings import all_siblings
@@ -24,7 +24,7 @@ def test_few_short_values_are_all_shown():
     assert sentence_of([[b"a", b"b"], [b"a"], [b"a"]]) == "k: n1 has a and b, n2 has a, n3 has a"
 
 
-@pytest.mark.parametrize("write", [in_words, brief_list])
+@pytest.mark.parametrize("write", [in_words, abbreviate_list])
 def test_values_that_are_left_out_are_counted(write):
     text = write(MANY)
     assert text.endswith(f" and {len(MANY) - text.count('value')} more")

@@ -37,7 +37,7 @@ class LoopMuter:
         self._loud_steps: int | None = None
         """The steps that this stretch took for LOUD_WRITES writes. So many at its end stay audible."""
 
-    def update(self, waits: int, steps_max: int, steps_left: int) -> None:
+    def mute_or_unmute(self, waits: int, steps_max: int, steps_left: int) -> None:
         """Turn the output off or on. Call this regularly while the design runs. `waits` counts its awaits."""
         if (stretch := (waits, current_op.get())) != self._stretch:
             self._has_seen_an_end = self._writes_when_muted is not None

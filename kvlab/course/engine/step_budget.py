@@ -129,7 +129,7 @@ class Meter:
             error = PieceFailed(self._file, line_in(self._file), said)
             self.error = self.error or error
             raise error
-        self.muter.update(self._waits, self._stretch, self.left - self._ends_at)
+        self.muter.mute_or_unmute(self._waits, self._stretch, self.left - self._ends_at)
         self._pulse()
         self._batch[:] = [True] * self._batch_size
         raise StopIteration
