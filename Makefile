@@ -82,10 +82,12 @@ BY_SYSTEM := tests/system tests/lab/test_tours_on_processes.py \
 	tests/chapters/test_demos.py::test_the_demos_pass_on_real_processes
 NODES_AND_LIMITS := tests/system/test_nodes.py tests/system/test_limits.py
 
-test-windows: $(READY) check-windows  ## repeat the tests that depend on the system under Wine, on Python 3.14 and 3.15
+# The types are no prerequisite, or `make --jobs` would start other targets before this long one.
+test-windows: $(READY)  ## repeat the tests that depend on the system under Wine, on Python 3.14 and 3.15
+	@$(MAKE) --no-print-directory check-windows
 	@rm -rf build/wheel && $(RUN) hatchling build -t wheel -d build/wheel >/dev/null
 	@bash .ci/windows 3.14 build/wheel/*.whl $(VENV)/windows-3.14 $(or $(ARGS),$(BY_SYSTEM))
-	@# Only nodes and limits, or the two would need more than ten minutes.
+	@# Only nodes and limits, to save time.
 	@bash .ci/windows 3.15 build/wheel/*.whl $(VENV)/windows-3.15 $(or $(ARGS),$(NODES_AND_LIMITS))
 
 test-all: check  ## lint, types and all tests but the site's

@@ -61,9 +61,12 @@ def ci_run(
 def test_ci_installs_what_is_missing_and_runs_all_tests(tmp_path: Path, programs, packages) -> None:
     done = ci_run(tmp_path, programs, packages)
     assert done.returncode == 0, done.stderr
-    assert done.stdout.endswith(
-        "make test\nmake test-rest\nmake test-site\nmake test-oldest\nmake test-windows\n"
-    )
+    assert done.stdout.splitlines()[-4:] == [
+        "make test",
+        "make test-rest",
+        "make test-windows site test-oldest --jobs=2 --output-sync",
+        "make test-site --assume-old=site",
+    ]
     assert all((tmp_path / name).exists() for brings in packages.values() for name in brings.split())
 
 
@@ -84,7 +87,7 @@ def test_ci_runs_only_the_targets_that_it_gets_and_needs_browsers_only_for_the_s
 
 @pytest.mark.parametrize(
     ("targets", "samples"),
-    [([], ["", *["c0ffee"] * 4]), (["test-everything"], [""]), (["sweep"], [""])],
+    [([], ["", *["c0ffee"] * 3]), (["test-everything"], [""]), (["sweep"], [""])],
 )
 def test_commit_chooses_the_sample_of_all_but_the_readmes_tests(tmp_path: Path, targets, samples) -> None:
     for name, script in {"make": 'echo "sample=$KVLAB_SAMPLE"', "git": "echo c0ffee"}.items():
