@@ -1,7 +1,7 @@
 """A plugin for pytest: with KVLAB_SAMPLE, run only a sample of each corpus. `.ci/run` sets that variable.
 
-A corpus is a list of similar cases, such as wrong answers. Its test has the mark `corpus`. If each case is a
-function, those with the mark in one folder are a corpus. The variable's text chooses a fifth of each corpus.
+A corpus is a list of similar cases, such as wrong answers: those of one file's tests with the mark `corpus`.
+If each case is a function, those of one folder are a corpus. The variable's text chooses a fifth of each.
 With `corpus(chapter="step")`, the sample of a file also has a case for each value of the parameter `step`.
 """
 
@@ -22,8 +22,8 @@ def _shuffled(names):
 
 
 def _corpus(item):
-    """Name the corpus of a case: its test, or its folder if the test has no parameters."""
-    return (item.path, item.originalname) if hasattr(item, "callspec") else item.path.parent
+    """Name the corpus of a case: its file, or its folder if its test has no parameters."""
+    return item.path if hasattr(item, "callspec") else item.path.parent
 
 
 def _chapter(item):

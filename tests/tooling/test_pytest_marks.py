@@ -116,8 +116,8 @@ import pytest
 @pytest.mark.parametrize(("chapter", "case"), [*((1, case) for case in range(49)), (2, 0), (3, 0)])
 def test_answer(chapter, case): pass
 @pytest.mark.corpus
-@pytest.mark.parametrize("case", range(11))
-def test_page(case): pass
+@pytest.mark.parametrize("case", range(4))
+def test_answer_of_another_kind(case): pass
 @pytest.mark.parametrize("case", range(10))
 def test_table(case): pass
 """ + "".join(f"@pytest.mark.corpus\ndef test_number_{number}(): pass\n" for number in range(6))
@@ -181,12 +181,13 @@ def test_first_part_does_not_collect_a_file_that_had_only_slow_tests(tmp_path: P
 
 def test_sample_has_a_fifth_of_each_corpus_and_each_chapter_and_can_be_repeated(tmp_path: Path) -> None:
     one, other, everything = (complaints(tmp_path, CORPORA, ".", sample=seed) for seed in ("1", "2", ""))
-    assert len(everything) == 78
+    assert len(everything) == 71
     assert one != other
     for ran in (one, other):
         counts = Counter(re.match("test_([a-z]+)", name)[1] for name in ran)
-        assert 11 <= counts.pop("answer") <= 13
-        assert counts == {"page": 3, "table": 10, "number": 2}
+        for_a_chapter = counts.pop("answer") - 11
+        assert 0 <= for_a_chapter <= 2
+        assert counts == {"table": 10, "number": 2}
         assert {"test_answer[2-0]", "test_answer[3-0]"} <= ran.keys()
     again = complaints(tmp_path, CORPORA, ".", "-k", "answer", sample="1")
     assert list(again) == [name for name in one if "answer" in name]
