@@ -17,6 +17,8 @@ from kvlab.system import OS
 from kvlab.world.process.node import GARBAGE_MIN
 from tests.helpers import seeds
 from tests.helpers.nohup import children_get_signals
+from tests.helpers.shared_verdicts import check_once as check_once
+from tests.helpers.shared_verdicts import shared_verdicts as shared_verdicts
 
 # On two shared cores, tests would miss any deadline by chance. The examples are fixed, and only a sweep tries
 # new ones. A failure prints the line that repeats it.

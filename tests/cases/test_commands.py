@@ -121,7 +121,8 @@ def test_what_the_engineers_did_comes_after_the_repair_or_if_you_give_up():
     assert kvlab("solution zombie --give-up").output.startswith("What the real engineers did:")
 
 
-@pytest.mark.processes
+@pytest.mark.processes(sometimes=True)
+@pytest.mark.usefixtures("shared_verdicts")
 def test_check_tells_what_the_engineers_did_only_when_all_passes(mine):
     failed = kvlab("check stale-cache")
     assert (failed.exit_code, "engineers" in failed.output) == (1, False)

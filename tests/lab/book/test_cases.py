@@ -122,6 +122,7 @@ def test_screen_says_whose_code_runs_and_marks_your_lines():
 
 
 @pytest.mark.processes
+@pytest.mark.usefixtures("shared_verdicts")
 def test_book_leads_from_the_lesson_through_the_game_and_the_repair_back_to_the_chapter(monkeypatch):
     mine = workspace.begin(Path("kv").resolve())
     monkeypatch.chdir(mine.folder)

@@ -133,6 +133,7 @@ def solution_of(of):
 
 
 @pytest.mark.processes
+@pytest.mark.usefixtures("shared_verdicts")
 def test_first_start_leads_through_chapter_1_with_few_words_of_our_own():
     async def walk(pilot, app):
         student = Student(pilot, app, repairs=True)
@@ -167,6 +168,7 @@ def test_first_start_leads_through_chapter_1_with_few_words_of_our_own():
 @pytest.mark.processes
 @pytest.mark.corpus
 @pytest.mark.parametrize("number", list(chapters())[1:])
+@pytest.mark.usefixtures("shared_verdicts")
 def test_each_later_chapter_leads_through_its_steps_to_the_next_one(number, tmp_path, monkeypatch):
     monkeypatch.chdir((mine := workspace.begin(tmp_path / "kv")).folder)
     mine.choose_track(Track.PIECES)  # their checks are quick

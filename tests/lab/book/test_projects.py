@@ -11,6 +11,7 @@ from tests.projects.alone import ALONE
 
 
 @pytest.mark.processes
+@pytest.mark.usefixtures("shared_verdicts")
 def test_list_opens_the_letter_and_one_key_plays_the_failure(tmp_path, monkeypatch):
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
     mine = workspace.begin(tmp_path / "kv")

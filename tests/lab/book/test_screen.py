@@ -498,6 +498,7 @@ def test_a_moved_folder_is_followed_or_asked_for(
 
 
 @pytest.mark.processes
+@pytest.mark.usefixtures("shared_verdicts")
 def test_no_window_is_too_small(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(workspace.begin(tmp_path / "kv").folder)
 
@@ -532,6 +533,7 @@ def test_a_solved_break_it_says_that_you_won(tmp_path: Path, monkeypatch: pytest
 
 
 @pytest.mark.processes
+@pytest.mark.usefixtures("shared_verdicts")
 def test_from_no_folder_to_the_last_green_check(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     editor = tmp_path / "editor.py"
     editor.write_text(f"import shutil, sys; shutil.copy({str(mydb(1).solution_file)!r}, sys.argv[1])")
@@ -575,6 +577,7 @@ def test_save_of_your_database_leads_to_its_failure_its_tips_and_a_fresh_start(t
 
 
 @pytest.mark.processes
+@pytest.mark.usefixtures("shared_verdicts")
 def test_page_shows_one_milestone_at_a_time_and_says_when_one_breaks(tmp_path, monkeypatch):
     monkeypatch.chdir((mine := workspace.begin(tmp_path / "kv")).folder)
     of = mydb(1)
@@ -629,6 +632,7 @@ def test_first_save_never_shows_the_verdict_of_the_starter(tmp_path, monkeypatch
 
 
 @pytest.mark.processes
+@pytest.mark.usefixtures("shared_verdicts")
 def test_debugger_in_the_book_shows_each_save_and_enter_leads_back(tmp_path, monkeypatch):
     monkeypatch.chdir((mine := workspace.begin(tmp_path / "kv")).folder)
     right = mydb(1).solution_file.read_text()

@@ -212,6 +212,7 @@ def test_follower_waits_for_the_pages_verdict_and_says_when_its_check_goes_wrong
 
 
 @pytest.mark.processes
+@pytest.mark.usefixtures("shared_verdicts")
 def test_each_save_is_checked_and_its_run_replaces_the_old_one(tmp_path):
     of, file = find_exercise("mydb-1"), edited(1, {"pop(0)": "pop(1)"}, tmp_path)
     verdict = check_piece(of, file, CheckOptions(run_all=False))

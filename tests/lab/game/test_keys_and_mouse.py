@@ -399,6 +399,7 @@ def test_a_win_without_a_folder_is_saved_once_there_is_one(tmp_path):
 
 
 @pytest.mark.processes
+@pytest.mark.usefixtures("shared_verdicts")
 def test_the_typed_way_leads_with_the_game(tmp_path, monkeypatch):
     monkeypatch.chdir(workspace.begin(tmp_path / "kv").folder)
 

@@ -39,8 +39,8 @@ def screen(run, place, size=(80, 24)):
 
 
 @pytest.fixture(scope="module")
-def collapse():
-    return checked(CHAPTER_9, STEP.bad_day)
+def collapse(check_once):
+    return check_once(STEP, CHAPTER_9, CheckOptions(only=(STEP.bad_day,), run_all=False)).checks[0]
 
 
 @pytest.fixture(scope="module")
@@ -101,6 +101,7 @@ def test_crash_during_a_load_has_its_line(tmp_path):
     assert not is_under_load(check)
 
 
+@pytest.mark.usefixtures("shared_verdicts")
 def test_check_offers_the_replay_and_plain_prints_a_table(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     command = ["check", LOAD, "--piece", str(CHAPTER_9), "--only", STEP.bad_day]
