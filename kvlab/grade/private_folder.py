@@ -20,6 +20,6 @@ def make_private(folder: Path, patterns: Iterable[str]) -> None:
         add_lines(rules, (f"/{pattern}".encode() for pattern in patterns))
 
 
-def ignore_patterns(*names: str) -> list[str]:
+def gitignore_patterns(*names: str) -> list[str]:
     """Return the .gitignore patterns for these files and their backups, such as key.html and key.1.html."""
     return [*names, *(name.replace(".", ".[0-9]*.") for name in names)]

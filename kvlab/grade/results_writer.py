@@ -7,13 +7,13 @@ from pathlib import Path
 import msgspec
 
 from kvlab.course.workspace import free_name
-from kvlab.grade.private_folder import ignore_patterns, make_private
+from kvlab.grade.private_folder import gitignore_patterns, make_private
 from kvlab.grade.uploads.archives import VERDICTS
 from kvlab.text.paths import is_forbidden
 
 _PATTERNS = (
     *("feedback/", "graded/", "kept/", f"{VERDICTS}/", "*.csv", "*-feedback.zip"),
-    *ignore_patterns("seed.json", "class.html", "questions.html", "questions-key.html", "similar.html"),
+    *gitignore_patterns("seed.json", "class.html", "questions.html", "questions-key.html", "similar.html"),
 )
 """All that grading writes, with the backups."""
 

@@ -25,7 +25,7 @@ from kvlab.course.predict import ask_all
 from kvlab.errors import KvlabError
 from kvlab.grade.exams.theory import theory_questions
 from kvlab.grade.output.html import choices, page, sentence, small_table
-from kvlab.grade.private_folder import ignore_patterns, make_private
+from kvlab.grade.private_folder import gitignore_patterns, make_private
 from kvlab.script.parse import parse
 from kvlab.text.backups import back_up, has_text
 
@@ -148,7 +148,7 @@ def write_exam(out: Path, chapters: Sequence[Chapter], seed: int, group: str = "
     """Write PAPER and KEY into a folder. If it has those of another exam, return their backups."""
     paper, key = exam_pages(chapters, seed, group or group_of(seed))
     pages = {out / PAPER: paper, out / KEY: key}
-    make_private(out, ignore_patterns(PAPER, KEY))
+    make_private(out, gitignore_patterns(PAPER, KEY))
     is_other = any(path.exists() and not has_text(path, text) for path, text in pages.items())
     backups = back_up(list(pages)) if is_other else []
     for path, text in pages.items():
